@@ -81,7 +81,7 @@ spec:
             - --client-port=25530
             - --rack=$(ZONE)
             - --http=8558
-            - --http-changes
+            - --http-allow-changes
             - --config=/config/node.conf
             # Only the network policy below protects the ports.
             - --insecure

@@ -14,7 +14,7 @@ tests:
       - {series: 'tidemark_machines_divergences_total{instance="a"}', values: '1x720'}
       - {series: 'tidemark_brokers_fenced{instance="a"}', values: '0x720'}
       - {series: 'tidemark_backup_age_seconds{instance="a"}', values: '370x720'}
-      - {series: 'tidemark_voter_waiting{instance="a"}', values: '0x720'}
+      - {series: 'tidemark_voter_awaiting_promotion{instance="a"}', values: '0x720'}
       - {series: 'tidemark_leader_elections_unclean_total{instance="a"}', values: '0x720'}
       - {series: 'tidemark_isr_shrinks_total{instance="a"}', values: '0x720'}
       - {series: 'tidemark_disk_free_bytes{instance="a"}', values: '50x720'}
@@ -136,7 +136,7 @@ tests:
   - name: TidemarkVoterLost
     interval: 1m
     input_series:
-      - {series: 'tidemark_voter_waiting{instance="a"}', values: '1x20'}
+      - {series: 'tidemark_voter_awaiting_promotion{instance="a"}', values: '1x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkVoterLost", alertstate="firing", severity="warning"})', eval_time: 18m, exp_samples: [{labels: '{}', value: 1}]}
   - name: TidemarkMachinesAreFaulty
@@ -194,8 +194,8 @@ tests:
   - name: TidemarkUnhealthy
     interval: 1m
     input_series:
-      - {series: 'tidemark_problems{instance="a",kind="WORK_FAILED",level="warning"}', values: '1x20'}
-      - {series: 'tidemark_problems{instance="b",kind="WORK_FAILED",level="warning"}', values: '1x20'}
-      - {series: 'tidemark_problems{instance="a",kind="MOVING",level="info"}', values: '1x20'}
+      - {series: 'tidemark_problems{instance="a",kind="BACKGROUND_TASK_FAILED",severity="warning"}', values: '1x20'}
+      - {series: 'tidemark_problems{instance="b",kind="BACKGROUND_TASK_FAILED",severity="warning"}', values: '1x20'}
+      - {series: 'tidemark_problems{instance="a",kind="REASSIGNMENT_IN_PROGRESS",severity="info"}', values: '1x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkUnhealthy", alertstate="firing", severity="warning"})', eval_time: 18m, exp_samples: [{labels: '{}', value: 1}]}

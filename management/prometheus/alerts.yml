@@ -38,7 +38,7 @@ groups:
           summary: '{{ $value }} nodes are down'
           description: Start them again. Unregister a node that was removed for good.
       - alert: TidemarkVoterLost
-        expr: sum(tidemark_voter_waiting) > 0
+        expr: sum(tidemark_voter_awaiting_promotion) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -149,7 +149,7 @@ groups:
           summary: 'No backup has completed for {{ $value | humanizeDuration }}'
           description: A loss of the cluster would lose all records since then. Run 'tidemark backup'; it names the store's error, or the partition that it waits for.
       - alert: TidemarkUnhealthy
-        expr: max by (kind) (max_over_time(tidemark_problems{level!="info"}[2m])) > 0
+        expr: max by (kind) (max_over_time(tidemark_problems{severity!="info"}[2m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -221,7 +221,7 @@ final class RecordSender<K, V> {
     }
     return memory.isClosed()
         ? new ProducerException(
-            ErrorCode.PRODUCER_CLOSED,
+            ErrorCode.CLIENT_CLOSED,
             record.topic(),
             record.partition(),
             false,

@@ -49,7 +49,7 @@ final class TransactionRunner {
           closed
               ? "the producer is closed"
               : MAX_WAITING + " transactions are waiting; wait for their results";
-      ErrorCode error = closed ? ErrorCode.PRODUCER_CLOSED : ErrorCode.INVALID_REQUEST;
+      ErrorCode error = closed ? ErrorCode.CLIENT_CLOSED : ErrorCode.INVALID_REQUEST;
       return write(transaction, new TransactionEffect.Aborted(error, reason));
     }
     waiting.incrementAndGet();

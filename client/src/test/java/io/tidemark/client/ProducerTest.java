@@ -412,7 +412,7 @@ class ProducerTest {
     assertTrue(before.toCompletableFuture().isDone());
     assertEquals(0, get(before).offset());
     assertTrue(late.getMessage().contains("closed"), late.getMessage());
-    assertEquals(ErrorCode.PRODUCER_CLOSED, late.error());
+    assertEquals(ErrorCode.CLIENT_CLOSED, late.error());
     assertFalse(late.mayBeWritten());
   }
 

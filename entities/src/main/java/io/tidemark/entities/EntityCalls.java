@@ -71,7 +71,7 @@ public final class EntityCalls {
 
   private synchronized void add(Call<?> call) {
     if (hasEnded) {
-      call.refuse(ErrorCode.PRODUCER_CLOSED, ENDED);
+      call.refuse(ErrorCode.CLIENT_CLOSED, ENDED);
     } else {
       queue.add(call, now());
       schedule();
@@ -102,7 +102,7 @@ public final class EntityCalls {
 
   private synchronized void end() {
     hasEnded = true;
-    queue.refuseAll(ErrorCode.PRODUCER_CLOSED, ENDED);
+    queue.refuseAll(ErrorCode.CLIENT_CLOSED, ENDED);
   }
 
   private long now() {

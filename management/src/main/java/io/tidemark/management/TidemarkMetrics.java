@@ -93,17 +93,17 @@ public final class TidemarkMetrics implements MeterBinder {
         });
     gauge(
         registry,
-        "voter.waiting",
+        "voter.awaiting.promotion",
         "1 while this node is meant to vote, but cannot",
         it -> it.awaitsVote() ? 1 : 0);
     gauge(
         registry,
-        "voters.working",
+        "voters.available",
         "Voters that run with the directory that has their vote",
-        it -> it.isController() ? it.workingVoters() : 0);
+        it -> it.isController() ? it.availableVoters() : 0);
     gauge(
         registry,
-        "partitions.moving",
+        "partitions.reassigning",
         "Partitions whose replicas move",
         it -> it.isController() ? ClusterHealth.moving(it.broker().image()) : 0);
     gauge(
@@ -212,7 +212,7 @@ public final class TidemarkMetrics implements MeterBinder {
         registry, "controller", "The node that decided", FailoverHistory.Entry::controllerId);
     lastFailover(
         registry,
-        "away.seconds",
+        "downtime.seconds",
         "Time without the entities",
         it -> it.downtime().toMillis() / 1e3);
   }

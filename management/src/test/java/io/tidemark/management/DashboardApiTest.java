@@ -102,7 +102,7 @@ class DashboardApiTest {
                 Acl.allow("User:bob", Operation.READ, Acl.Resource.TOPIC, "orders")));
     ada = visitor("ada");
     bob = visitor("bob");
-    bob.await("status", it -> it.path("problems").findValuesAsText("kind").contains("ALONE"));
+    bob.await("status", it -> it.path("problems").findValuesAsText("kind").contains("SINGLE_NODE"));
   }
 
   private static List<String> offsets(String query) throws Exception {

@@ -63,7 +63,7 @@ class LargeClusterTest {
         "status",
         it ->
             it.path("summary").asText().endsWith("on 3 nodes, but there is a problem")
-                && it.at("/problems/0/kind").asText().equals("FEW_REPLICAS"));
+                && it.at("/problems/0/kind").asText().equals("TOO_FEW_REPLICAS"));
 
     for (String path : List.of("status", "partitions", "groups")) {
       long slowest = 0;

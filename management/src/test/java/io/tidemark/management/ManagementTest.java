@@ -160,7 +160,8 @@ class ManagementTest {
     await(
         it ->
             it.get("tidemark_machines") == 1
-                && it.get("tidemark_problems{kind=\"WORK_FAILED\",level=\"warning\"}") == 3
+                && it.get("tidemark_problems{kind=\"BACKGROUND_TASK_FAILED\",severity=\"warning\"}")
+                    == 3
                 && it.get("tidemark_machines_in_memory") == 3
                 && it.get("tidemark_machines_commands_total") >= 1);
   }

@@ -162,7 +162,7 @@ public enum ErrorCode {
   /** The call has not run, because the restore of the cluster is not finished. */
   RESTORING(1047, true),
   /** The leader has ended a client's session after a long silence. It runs no more commands. */
-  SESSION_ENDED(1010, false),
+  SESSION_EXPIRED(1010, false),
   /** A handler or a serializer of the application has failed. The call has changed nothing. */
   HANDLER_FAILED(1011, false),
   /** The leader cannot apply or read a machine's records. The call has changed nothing. */
@@ -172,7 +172,7 @@ public enum ErrorCode {
   /** Calls arrive faster than they are answered. This one has not run, and never will. */
   OVERLOADED(1030, true),
   /** The producer was closed, for example by a shutdown. Another producer can send the record. */
-  PRODUCER_CLOSED(1003, false);
+  CLIENT_CLOSED(1003, false);
 
   /** Far above any code that Kafka may use in the future. */
   static final int OWN_CODES = 1_000;

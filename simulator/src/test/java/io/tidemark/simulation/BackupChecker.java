@@ -55,7 +55,7 @@ public final class BackupChecker implements Workload {
   private static final long WEEK_MS = 604_800_000;
 
   private final Simulation sim;
-  private String movedTo = "";
+  private String newClusterAddress = "";
   private final Map<Long, List<Moment>> byTime = new HashMap<>();
   private final Map<Backup, Moment> written = new HashMap<>();
   private final Map<Backup, BackupManifest> cuts = new HashMap<>();
@@ -72,7 +72,7 @@ public final class BackupChecker implements Workload {
     // Parked work ends seconds after the load, and some backup must still be from before.
     long retentionMs = sim.mix.has(SimulationFeature.TRANSFERS) ? 6_000 : 1_500;
     return new BackupSettings(
-        sim.mix.has(SimulationFeature.BACKUP), 300, retentionMs, 5_000, 40, 50, movedTo);
+        sim.mix.has(SimulationFeature.BACKUP), 300, retentionMs, 5_000, 40, 50, newClusterAddress);
   }
 
   /**
@@ -81,14 +81,15 @@ public final class BackupChecker implements Workload {
    */
   void confirmMoveIfAsked() {
     var backups = sim.invariants.image().backups();
-    if (movedTo.isEmpty()
-        && backups.status().problem().contains("moved-to")
+    if (newClusterAddress.isEmpty()
+        && backups.status().problem().contains("new-cluster-address")
         && sim.nodes().stream()
             .filter(it -> it.isDead)
             .map(it -> (it.id + "@" + it.address).hashCode())
             .toList()
             .containsAll(backups.writer().addresses())) {
-      movedTo = sim.nodes().stream().filter(SimulatedNode::isUp).findFirst().orElseThrow().address;
+      newClusterAddress =
+          sim.nodes().stream().filter(SimulatedNode::isUp).findFirst().orElseThrow().address;
     }
   }
 

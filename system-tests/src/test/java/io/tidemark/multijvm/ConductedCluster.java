@@ -246,7 +246,7 @@ final class ConductedCluster implements AutoCloseable {
             "--id=" + node,
             "--dir=" + directoryOf(node),
             "--port=" + address.substring(address.indexOf(':') + 1),
-            "--parent=" + ProcessHandle.current().pid(),
+            "--parent-pid=" + ProcessHandle.current().pid(),
             "--seed"));
     command.addAll(brokers);
     Path log = directoryOf(node).resolveSibling("node-" + node + "-again.log");

@@ -67,7 +67,7 @@ class FatalTimerTest {
       await().atMost(ConditionPoller.TIMEOUT).until(() -> !first.isAlive());
 
       nodes.kill(1);
-      settings.set("tidemark.held-timers = [\"bell/door/fatal\"]");
+      settings.set("tidemark.paused-timers = [\"bell/door/fatal\"]");
       nodes.restart(1);
 
       nodes.awaitLog(1, settings.get());

@@ -82,7 +82,7 @@ public final class NodeMetadataCache {
         .toList();
   }
 
-  public long workingVoters() {
+  public long availableVoters() {
     Map<Integer, RegisteredBroker> brokers = image.brokers();
     return voters.stream()
         .filter(

@@ -41,8 +41,8 @@ import java.util.UUID;
  * @param bootstrap how the voters form the quorum at the first start
  * @param journal the path of the journal plugin that partitions write to
  * @param throttledRate bytes a second for replicas out of sync, each way; 0 for no limit
- * @param moveRate bytes a second for replicas that move to this node; 0 for no limit
- * @param maxDiskUsage in percent; above it, no replica moves to this node
+ * @param reassignmentRate bytes a second for replicas that move to this node; 0 for no limit
+ * @param maxDiskUsagePercent in percent; above it, no replica moves to this node
  * @param maxMessageBytes the largest message that the transport takes
  * @param compressesHeaders whether Artery compresses actor references or manifests
  * @param archive null without a store for backups
@@ -59,8 +59,8 @@ public record TidemarkSettings(
     GroupSettings groups,
     String journal,
     long throttledRate,
-    long moveRate,
-    int maxDiskUsage,
+    long reassignmentRate,
+    int maxDiskUsagePercent,
     int maxMessageBytes,
     boolean compressesHeaders,
     ArchiveSettings archive,
@@ -156,7 +156,7 @@ public record TidemarkSettings(
                     Duration.ofHours(1))),
             topicDefaults(read, frame),
             healing(read),
-            raiseLevelAfter(read)),
+            raiseFeatureLevelAfter(read)),
         replication(read, frame),
         GroupSettings.DEFAULT.withOffsetsRetention(
             read.millis(
@@ -166,8 +166,8 @@ public record TidemarkSettings(
         "tidemark.log-journal."
             + read.oneOf("tidemark.replication.flush", List.of("each-commit", "os")),
         read.bytes("tidemark.replication.throttled-rate", 0, 1L << 40),
-        read.bytes("tidemark.healing.move-rate", 0, 1L << 40),
-        read.number("tidemark.healing.max-disk-usage", 1, 100),
+        read.bytes("tidemark.healing.reassignment-rate", 0, 1L << 40),
+        read.number("tidemark.healing.max-disk-usage-percent", 1, 100),
         frame,
         !config.getString(COMPRESSION + ".actor-refs.max").equals("off")
             || !config.getString(COMPRESSION + ".manifests.max").equals("off"),
@@ -227,7 +227,7 @@ public record TidemarkSettings(
         2 * (interval + upload) + Duration.ofMinutes(3).toMillis(),
         BackupSettings.HOLD_MS,
         upload,
-        read.text("tidemark.backup.moved-to"));
+        read.text("tidemark.backup.new-cluster-address"));
   }
 
   private static ArchiveSettings archive(SettingsReader read, long memory) {
@@ -260,8 +260,8 @@ public record TidemarkSettings(
                     FIRST_RANDOM_ID + Math.floorMod(systemUid, FIRST_RANDOM_ID))));
   }
 
-  private static Duration raiseLevelAfter(SettingsReader read) {
-    String path = "tidemark.controller.raise-level-after";
+  private static Duration raiseFeatureLevelAfter(SettingsReader read) {
+    String path = "tidemark.controller.raise-feature-level-after";
     return read.text(path).equals("off")
         ? ControllerSettings.NEVER
         : Duration.ofMillis(read.millis(path, Duration.ZERO, ControllerSettings.NEVER));
@@ -270,8 +270,9 @@ public record TidemarkSettings(
   private static HealingSettings healing(SettingsReader read) {
     Duration never = ControllerSettings.NEVER;
     return new HealingSettings(
-        Duration.ofMillis(read.millis("tidemark.healing.heal-after", Duration.ofSeconds(1), never)),
-        Duration.ofMillis(read.millis("tidemark.healing.balance-after", Duration.ZERO, never)),
+        Duration.ofMillis(
+            read.millis("tidemark.healing.replace-down-node-after", Duration.ofSeconds(1), never)),
+        Duration.ofMillis(read.millis("tidemark.healing.rebalance-delay", Duration.ZERO, never)),
         HealingSettings.DEFAULT.seenInterval(),
         HealingSettings.DEFAULT.forgetAfter());
   }
@@ -311,7 +312,11 @@ public record TidemarkSettings(
         defaults.helloIntervalMs(),
         Math.min(defaults.fetchMaxBytes(), frame - WireSerializer.OVERHEAD_BYTES),
         read.bytes("tidemark.controller.snapshot-interval", 1 << 10, 1 << 30),
-        (int) read.millis("tidemark.controller.alone-after", Duration.ZERO, Duration.ofMinutes(5)));
+        (int)
+            read.millis(
+                "tidemark.controller.single-node-bootstrap-delay",
+                Duration.ZERO,
+                Duration.ofMinutes(5)));
   }
 
   private static ReplicaSettings replication(SettingsReader read, int frame) {
@@ -324,7 +329,7 @@ public record TidemarkSettings(
         read.millis(path + "replica-lag-time-max", Duration.ofSeconds(1), Duration.ofHours(1)),
         ReplicaSettings.DEFAULT.requestTimeoutMs(),
         ReplicaSettings.DEFAULT.retryBackoffMs(),
-        (int) read.bytes(path + "pending-max", 2 << 20, 1 << 30),
+        (int) read.bytes(path + "pending-max-bytes", 2 << 20, 1 << 30),
         read.millis(path + "retention-check-interval", Duration.ofMillis(100), Duration.ofDays(1)),
         read.millis(path + "slow-follower-time-max", Duration.ofMillis(50), Duration.ofHours(1)),
         read.millis(path + "flush-time-max", Duration.ofSeconds(1), Duration.ofHours(1)));

@@ -62,7 +62,7 @@ class TidemarkSettingsTest {
         "tidemark.replication.fetch-wait-max | 0 | 0 ms | 1 ms to 30000 ms",
         "tidemark.replication.fetch-min-bytes | 0 | 0 | 1 to 1048576 bytes",
         "tidemark.replication.replica-lag-time-max | 999ms | 999 ms | 1000 ms to 3600000 ms",
-        "tidemark.replication.pending-max | 1MiB | 1048576 | 2097152 to 1073741824 bytes",
+        "tidemark.replication.pending-max-bytes | 1MiB | 1048576 | 2097152 to 1073741824 bytes",
         "tidemark.replication.throttled-rate | 2TiB | 2199023255552 | 0 to 1099511627776 bytes",
         "tidemark.replication.retention-check-interval | 0 | 0 ms | 100 ms to 86400000 ms",
       })

@@ -61,7 +61,7 @@ class RecordsAsInKafkaTest {
       new ThreeBrokers(
           """
           akka.remote.artery.advanced { maximum-frame-size = 6 MiB, maximum-large-frame-size = 6 MiB }
-          tidemark.replication.pending-max = 2 MiB
+          tidemark.replication.pending-max-bytes = 2 MiB
           """);
 
   private static ByteBuffer batch(long... times) {

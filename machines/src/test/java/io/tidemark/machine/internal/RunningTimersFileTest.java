@@ -18,7 +18,7 @@ class RunningTimersFileTest {
 
   private RunningTimersFile start(String held) {
     return new RunningTimersFile(
-        ConfigFactory.parseString("tidemark.held-timers = " + held), dir, warnings::add);
+        ConfigFactory.parseString("tidemark.paused-timers = " + held), dir, warnings::add);
   }
 
   @Test

@@ -64,7 +64,7 @@ record StorageSettings(
         brokerId(read, config),
         new SegmentSizes(initial, read.bytes(PATH + "segment.max-size", initial, 1 << 30)),
         openFiles(read),
-        read.bytes(PATH + "min-free", 0, 1L << 50),
+        read.bytes(PATH + "min-free-space", 0, 1L << 50),
         read.bytes(PATH + "write-buffers", 0, 1L << 40),
         read.bytes(PATH + "write-ahead-size", 1 << 20, 1 << 30),
         duration(read, "os-flush-interval"),

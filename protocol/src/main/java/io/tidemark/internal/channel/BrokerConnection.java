@@ -153,7 +153,7 @@ public final class BrokerConnection {
     PendingRequest call = calls.remove(outgoing.number());
     if (call != null) {
       String reason =
-          "this request needs feature level %s, but the broker runs an older version that ends at level %s; upgrade all nodes, and then run 'tidemark raise-level'"
+          "this request needs feature level %s, but the broker runs an older version that ends at level %s; upgrade all nodes, and then run 'tidemark raise-feature-level'"
               .formatted(needed, version);
       ClientMessageCodec.refusalOf(outgoing.request(), ErrorCode.UNSUPPORTED_VERSION, reason)
           .ifPresentOrElse(

@@ -112,7 +112,7 @@ final class ActiveController {
     uncleanElections = new UncleanElections(latest, settings.sessionTimeout().toNanos());
     balance = new LeaderRebalancer(settings.leaderBalanceInterval().toNanos(), nowNanos);
     healing = new SelfHealing(settings.healing(), registration, planner);
-    levels = new FeatureLevelChanges(build, settings.raiseLevelAfter().toNanos(), nowNanos);
+    levels = new FeatureLevelChanges(build, settings.raiseFeatureLevelAfter().toNanos(), nowNanos);
     topicDefaults = settings.topicDefaults();
   }
 

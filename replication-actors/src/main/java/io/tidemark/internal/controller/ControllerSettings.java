@@ -12,8 +12,8 @@ import java.util.Map;
  * @param maxPendingReplies maximum number of requests that wait for their records to be committed
  * @param leaderBalanceInterval how often leaderships return to the preferred leaders
  * @param topicDefaults settings for new topics that do not specify them, see {@link TopicConfig}
- * @param raiseLevelAfter the feature level rises when all nodes have supported a higher one for
- *     this long
+ * @param raiseFeatureLevelAfter the feature level rises when all nodes have supported a higher one
+ *     for this long
  */
 public record ControllerSettings(
     Duration sessionTimeout,
@@ -21,7 +21,7 @@ public record ControllerSettings(
     Duration leaderBalanceInterval,
     Map<String, String> topicDefaults,
     HealingSettings healing,
-    Duration raiseLevelAfter) {
+    Duration raiseFeatureLevelAfter) {
   /** Longer than any controller runs. */
   public static final Duration NEVER = Duration.ofDays(36_500);
 

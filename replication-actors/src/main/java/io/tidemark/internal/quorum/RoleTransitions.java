@@ -142,7 +142,7 @@ class RoleTransitions {
       bootstrap = new QuorumBootstrap(me);
       deadline = step.now();
       if (me.namesOnlyItself() && me.bootstrap() == QuorumMember.Bootstrap.TOGETHER) {
-        bootstrap.formAloneAt(step.now() + settings.aloneAfterNanos());
+        bootstrap.formAloneAt(step.now() + settings.singleNodeBootstrapDelayNanos());
       }
       form(bootstrap.ifAloneAndDue(step.now()), step);
     } else {

@@ -200,10 +200,10 @@ final class SessionCommandProcessor {
       // A later leader may have this session. Then this record is never committed, nor answered.
       end(request.session());
       return SessionResponse.failed(
-          ErrorCode.SESSION_ENDED, "a restore or a forced recovery has lost the session");
+          ErrorCode.SESSION_EXPIRED, "a restore or a forced recovery has lost the session");
     } else if (session == null || session.secret() != request.secret()) {
       return SessionResponse.failed(
-          ErrorCode.SESSION_ENDED,
+          ErrorCode.SESSION_EXPIRED,
           "the session has ended, because its leader heard nothing from it for %s s"
               .formatted(timeoutNanos / 1_000_000_000));
     } else if (request.first() < Math.max(session.acknowledged(), request.position())

@@ -196,7 +196,7 @@ class QuorumScenariosTest {
   @Test
   void a_single_voter_forms_the_quorum_and_leads_it() {
     QuorumSimulation simulation = new QuorumSimulation(1, 1, 1);
-    simulation.run(QuorumSettings.DEFAULT.aloneAfterMs() - 1);
+    simulation.run(QuorumSettings.DEFAULT.singleNodeBootstrapDelayMs() - 1);
     assertNull(simulation.leader());
     assertTrue(simulation.runUntil(100, () -> simulation.leader() != null));
     simulation.append(simulation.leader());

@@ -66,7 +66,7 @@ final class ExpectedCoverage {
           + " machine-COMMANDS-replied machine-COMMANDS-HANDLER_FAILED machine-READ-replied"
           + " machine-READ_LOCAL-replied machine-WATCH-replied"
           + " fault-wrong-clock key-used-again timer-parked machine-COMMANDS-IDEMPOTENCY_KEY_REUSED"
-          + " machine-COMMANDS-unknown-SESSION_ENDED machine-COMMANDS-unknown-REQUEST_TIMED_OUT";
+          + " machine-COMMANDS-unknown-SESSION_EXPIRED machine-COMMANDS-unknown-REQUEST_TIMED_OUT";
 
   private static final String JOURNAL =
       "sweep-finished tombstones-removed copy-begun standby-reloaded checkpoint-read journal-write"

@@ -331,7 +331,7 @@ public final class MachineMutants {
   static final class EndedSessionReopened extends MutationPoints {
     @Override
     public boolean repeatsAfter(ErrorCode error) {
-      return error == ErrorCode.SESSION_ENDED;
+      return error == ErrorCode.SESSION_EXPIRED;
     }
   }
 

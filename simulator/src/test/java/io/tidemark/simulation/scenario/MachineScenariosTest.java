@@ -186,7 +186,7 @@ class MachineScenariosTest {
         new SessionRequest(partition, Kind.COMMANDS, 1_000, 1, 0, 0, LengthPrefixedList.NONE);
     sim.askReplica(0, leader().id, lost, answers::add);
     sim.machines.until(() -> !answers.isEmpty());
-    assertEquals(ErrorCode.SESSION_ENDED, answers.get(0).error());
+    assertEquals(ErrorCode.SESSION_EXPIRED, answers.get(0).error());
   }
 
   @Test
@@ -389,7 +389,7 @@ class MachineScenariosTest {
           caller.pausedUntil = sim.now + 3_000 * MS;
           dropHeld();
 
-          assertEquals(ErrorCode.SESSION_ENDED, await(call).error);
+          assertEquals(ErrorCode.SESSION_EXPIRED, await(call).error);
           assertTrue(call.outcomeUnknown);
           assertEquals("a1,a2,a3,", await(caller.command(ID, "add", "")).reply);
         });

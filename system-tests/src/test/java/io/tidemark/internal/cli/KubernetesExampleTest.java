@@ -137,7 +137,7 @@ class KubernetesExampleTest {
     command.addAll(matches(" (-D\\S+)", manifest));
     command.addAll(List.of("-Djdk.net.hosts.file=" + dir.resolve("hosts"), Main.class.getName()));
     command.addAll(argumentsOf(manifest, id));
-    command.add("--parent=" + ProcessHandle.current().pid());
+    command.add("--parent-pid=" + ProcessHandle.current().pid());
     pods.put(id, launch(command, logOf(id)));
   }
 

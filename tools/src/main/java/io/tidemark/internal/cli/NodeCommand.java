@@ -95,8 +95,10 @@ final class NodeCommand implements Callable<Integer> {
       description = "The management port: /tidemark/, /alive, /ready and /metrics (default: none).")
   private int http;
 
-  @Option(names = "--http-changes", description = "Allows changes through the management port.")
-  private boolean httpChanges;
+  @Option(
+      names = "--http-allow-changes",
+      description = "Allows changes through the management port.")
+  private boolean httpAllowChanges;
 
   @Option(
       names = "--backup",
@@ -120,7 +122,7 @@ final class NodeCommand implements Callable<Integer> {
   @Option(names = "--config", description = "Further settings, in HOCON.")
   private Path config;
 
-  @Option(names = "--parent", hidden = true, description = "Ends with that process.")
+  @Option(names = "--parent-pid", hidden = true, description = "Ends with that process.")
   private long parent;
 
   @Override
@@ -248,7 +250,7 @@ final class NodeCommand implements Callable<Integer> {
       own.put("tidemark.kafka.allow-insecure", insecure);
     }
     if (http != 0) {
-      own.putAll(NodeManagementServer.settings(host, checkPort("--http", http), httpChanges));
+      own.putAll(NodeManagementServer.settings(host, checkPort("--http", http), httpAllowChanges));
     }
     if (backup != null) {
       own.put("tidemark.backup.url", BackupTaskClient.absolute(backup));

@@ -210,10 +210,10 @@ class MachineTopicsTest {
     assertThrows(
         CompletionException.class,
         () -> join(TIDEMARK.client().admin().deleteRecords(map.topic(), 0, 0)));
-    assertNotEquals(0, run("remove-type", "map.owners"));
+    assertNotEquals(0, run("remove-machine-type", "map.owners"));
     restart();
     TIDEMARK.awaitReady(1);
-    assertEquals(0, run("remove-type", "map.owners"));
+    assertEquals(0, run("remove-machine-type", "map.owners"));
 
     var again = ReplicatedMap.of(machines(), "owners", String.class);
     assertTrue(join(again.putIfAbsent("k", "Cem")).orElseThrow() > revision);

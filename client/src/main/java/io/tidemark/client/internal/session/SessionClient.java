@@ -127,7 +127,7 @@ public final class SessionClient {
 
   private void failQueued() {
     for (SessionOperation call = queue.poll(); call != null; call = queue.poll()) {
-      call.callback().failed(ErrorCode.PRODUCER_CLOSED, false, ENDED);
+      call.callback().failed(ErrorCode.CLIENT_CLOSED, false, ENDED);
     }
     results.deliver();
   }
@@ -268,7 +268,7 @@ public final class SessionClient {
       hasEnded = true;
       waiting.close();
       replies.close();
-      core.failAll(ErrorCode.PRODUCER_CLOSED, ENDED);
+      core.failAll(ErrorCode.CLIENT_CLOSED, ENDED);
       failQueued();
       return this;
     }

@@ -21,7 +21,7 @@ final class DiskUsageReporter {
   }
 
   void compareWith(MetadataImage image, BrokerApi broker) {
-    NodeState.Disk disk = NodeState.Disk.of(storage.usedPercent(), settings.maxDiskUsage());
+    NodeState.Disk disk = NodeState.Disk.of(storage.usedPercent(), settings.maxDiskUsagePercent());
     if (storage.diskFull() != null && disk == NodeState.Disk.FREE) {
       disk = NodeState.Disk.CROWDED;
     }

@@ -288,8 +288,8 @@ public final class Node implements Extension {
   }
 
   /** How many voters run with the directory that has their vote. */
-  public long workingVoters() {
-    return view.workingVoters();
+  public long availableVoters() {
+    return view.availableVoters();
   }
 
   /** Whether this node is in the Akka cluster, and each of its replicas has recovered its log. */

@@ -99,7 +99,7 @@ public final class NodeReplicas {
                 .rate(settings.brokerId(), RuntimeSettings.LEADER_RATE)
                 .orElse(settings.throttledRate()));
     throttle.fromLeaders().setRate(receiving.orElse(settings.throttledRate()));
-    throttle.moves().setRate(receiving.orElse(settings.moveRate()));
+    throttle.moves().setRate(receiving.orElse(settings.reassignmentRate()));
   }
 
   /** Whether each replica of this node runs, and has recovered its log. */

@@ -87,7 +87,7 @@ public final class ReaderRestarter {
 
   private static boolean isShutdown(Throwable failure) {
     return failure instanceof akka.stream.AbruptStageTerminationException
-        || (failure instanceof TidemarkException it && it.error() == ErrorCode.PRODUCER_CLOSED);
+        || (failure instanceof TidemarkException it && it.error() == ErrorCode.CLIENT_CLOSED);
   }
 
   public static String uniqueName(JournalStores stores, String name) {

@@ -67,7 +67,7 @@ final class Audit {
     if (site.ids().size() == 1) {
       assertFalse(
           operator
-              .awaitStatus(witness, it -> it.problems().keySet().equals(Set.of("ALONE")))
+              .awaitStatus(witness, it -> it.problems().keySet().equals(Set.of("SINGLE_NODE")))
               .healthy());
     } else {
       Life.log("  " + operator.awaitStatus(witness, ClusterStatus::healthy).summary());

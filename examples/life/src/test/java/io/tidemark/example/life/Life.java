@@ -70,7 +70,7 @@ final class Life implements AutoCloseable {
       case ROLL_BACK -> operator.deploy(releases.classPath(1));
       case DEPLOY_A_BUG -> {
         operator.deploy(releases.classPath(3));
-        audit.duringFault(anyNode(), "WORK_PARKED", "WORK_FAILED");
+        audit.duringFault(anyNode(), "WORK_PARKED", "BACKGROUND_TASK_FAILED");
         audit.checkedBooks();
         operator.deploy(releases.classPath(2));
       }

@@ -17,7 +17,7 @@ public final class ProblemMeters {
               "tidemark.problems", () -> problems.stream().filter(it -> it.kind() == kind).count())
           .description("Problems of the cluster that the status on this node shows")
           .tag("kind", kind.name())
-          .tag("level", kind.severity().name().toLowerCase(Locale.ROOT))
+          .tag("severity", kind.severity().name().toLowerCase(Locale.ROOT))
           .register(registry);
     }
   }

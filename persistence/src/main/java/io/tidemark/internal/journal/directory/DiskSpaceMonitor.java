@@ -136,7 +136,7 @@ public final class DiskSpaceMonitor {
 
   private String describe(long left) {
     return ("Disk full: %s of %s MiB free in %s; this node rejects records until %s MiB are free"
-            + " (tidemark.storage.min-free). Delete records or shorten their retention")
+            + " (tidemark.storage.min-free-space). Delete records or shorten their retention")
         .formatted(Math.max(0, left) / MIB, total / MIB, directory, least / MIB);
   }
 

@@ -48,7 +48,7 @@ class DiskSpaceMonitorTest {
     space.look();
 
     assertTrue(space.refusal().contains("9 of 128 MiB free in /data"), space.refusal());
-    assertTrue(space.refusal().contains("tidemark.storage.min-free"), space.refusal());
+    assertTrue(space.refusal().contains("tidemark.storage.min-free-space"), space.refusal());
     assertFalse(space.isInReserve());
     disk.free(LEAST);
     space.look();

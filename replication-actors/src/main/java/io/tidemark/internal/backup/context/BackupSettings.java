@@ -6,7 +6,8 @@ package io.tidemark.internal.backup.context;
  * @param enabled whether this node has a store. Without one, it can still restore
  * @param overdueMs the last complete backup should not be older
  * @param holdMs the longest hold of a high watermark in a small cluster. Other limits are multiples
- * @param movedTo the address of a node, with which an operator confirms a move; empty for none
+ * @param newClusterAddress the address of a node, with which an operator confirms a move; empty for
+ *     none
  */
 public record BackupSettings(
     boolean enabled,
@@ -15,7 +16,7 @@ public record BackupSettings(
     long overdueMs,
     long holdMs,
     long uploadIntervalMs,
-    String movedTo) {
+    String newClusterAddress) {
 
   public static final long HOLD_MS = 200;
 

@@ -148,7 +148,7 @@ public final class StoreFolderOwnership {
             ProblemSource.FOLDER,
             ("all nodes have new addresses, so this cluster may be a copy, and uploads nothing."
                     + " Give a copy an ID of its own with 'tidemark quorum fork'. If this is the original,"
-                    + " set tidemark.backup.moved-to = \"%s\" on all nodes")
+                    + " set tidemark.backup.new-cluster-address = \"%s\" on all nodes")
                 .formatted(ownAddress().get()));
       }
       write(FencingTokenFolder::claim, 1, () -> claims++);
@@ -161,7 +161,9 @@ public final class StoreFolderOwnership {
         || port.image().brokers().values().stream()
             .filter(it -> !it.fenced())
             .anyMatch(
-                it -> home.contains(it.addressHash()) || it.address().equals(settings.movedTo()));
+                it ->
+                    home.contains(it.addressHash())
+                        || it.address().equals(settings.newClusterAddress()));
   }
 
   private boolean mayBeLost(FencingToken top) {

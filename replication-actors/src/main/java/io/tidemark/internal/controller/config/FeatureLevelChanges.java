@@ -48,7 +48,7 @@ public final class FeatureLevelChanges {
         ? noLevelYet()
         : refuse(
             ErrorCode.UNSUPPORTED_VERSION,
-            "this %s needs feature level %s, but the cluster is at level %s; upgrade all nodes, and then run 'tidemark raise-level'",
+            "this %s needs feature level %s, but the cluster is at level %s; upgrade all nodes, and then run 'tidemark raise-feature-level'",
             name,
             needed,
             versions.level().number());

@@ -66,7 +66,7 @@ public final class SelfHealing {
     this.planner = planner;
     this.settings = settings;
     this.registration = registration;
-    this.absences = new NodeDowntimeTracker(settings.healAfter().toNanos());
+    this.absences = new NodeDowntimeTracker(settings.replaceDownNodeAfter().toNanos());
     this.directories = new DirectoryOffsetRecorder(settings.seenInterval().toNanos());
   }
 
@@ -98,8 +98,8 @@ public final class SelfHealing {
         changes.changeNode(id, it -> it.withLost(true));
         effects.add(
             new ControllerEffect.Warn(
-                "Node %s has been down for %s s in total (tidemark.healing.heal-after). Other nodes take its replicas and its vote, if they can"
-                    .formatted(id, settings.healAfter().toSeconds())));
+                "Node %s has been down for %s s in total (tidemark.healing.replace-down-node-after). Other nodes take its replicas and its vote, if they can"
+                    .formatted(id, settings.replaceDownNodeAfter().toSeconds())));
       } else if ((node.lost() || node.mode() == NodeState.Mode.NO_STORAGE && hasLeft(broker, now))
           && node.takesVoteOf() == NodeState.NOBODY
           && voting.stream().noneMatch(it -> it.id() == id)
@@ -140,7 +140,8 @@ public final class SelfHealing {
 
     // Replicas would otherwise return to a node in a crash loop at each of its starts.
     boolean isAnyOnProbation = eligible.stream().anyMatch(it -> absences.isOnProbation(it.id()));
-    boolean isStable = !isAnyOnProbation && now - unevenSince >= settings.balanceAfter().toNanos();
+    boolean isStable =
+        !isAnyOnProbation && now - unevenSince >= settings.rebalanceDelay().toNanos();
     Map<Purpose, Integer> started = new EnumMap<>(Purpose.class);
     for (ReassignmentPlan.Move move : plan.moves()) {
       boolean waits =

@@ -54,7 +54,7 @@ public record ReassignmentPlan(List<Move> moves, int running, Map<Obstacle, Inte
         "half of the nodes or more are down; start them, or drain those that are gone for good"),
     NO_LEADER("the partition has no leader to copy from"),
     NO_NODE("each running, active node already has a replica; add a node"),
-    NO_SPACE("the disks of all other nodes are above tidemark.healing.max-disk-usage"),
+    NO_SPACE("the disks of all other nodes are above tidemark.healing.max-disk-usage-percent"),
     DISK_FULL("the disk of the new replica is full"),
     NODE_DOWN("a node or its disk is down, and may return"),
     LIMIT("at most " + MAX_MOVES + " moves run at a time");

@@ -34,7 +34,7 @@ public final class StateTopicGuard {
     if (request instanceof ControllerRequest.DeleteTopic it && TopicName.hasStandbys(it.topic())) {
       String remedy =
           TopicName.isOfMachines(it.topic())
-              ? "Use removeMachineType or 'tidemark remove-type'"
+              ? "Use removeMachineType or 'tidemark remove-machine-type'"
               : "Purge single entities";
       return refused(
           ErrorCode.INVALID_TOPIC_EXCEPTION,

@@ -18,8 +18,8 @@ import io.tidemark.internal.replication.ReplicaSettings;
  * @param helloIntervalMs interval between repeated Hello requests, in ms
  * @param fetchMaxBytes maximum size of a fetch, in bytes
  * @param snapshotIntervalBytes size of the records between two snapshots, in bytes
- * @param aloneAfterMs how long the only voter of the settings waits, with an empty directory, for a
- *     cluster that has grown from it, in ms
+ * @param singleNodeBootstrapDelayMs how long the only voter of the settings waits, with an empty
+ *     directory, for a cluster that has grown from it, in ms
  */
 public record QuorumSettings(
     int electionTimeoutMs,
@@ -30,7 +30,7 @@ public record QuorumSettings(
     int helloIntervalMs,
     int fetchMaxBytes,
     long snapshotIntervalBytes,
-    int aloneAfterMs) {
+    int singleNodeBootstrapDelayMs) {
 
   private static final long NANOS_PER_MS = 1_000_000;
   private static final int PENDING_MAX_BYTES = 16 << 20;
@@ -54,8 +54,8 @@ public record QuorumSettings(
     return retryBackoffMs * NANOS_PER_MS;
   }
 
-  public long aloneAfterNanos() {
-    return aloneAfterMs * NANOS_PER_MS;
+  public long singleNodeBootstrapDelayNanos() {
+    return singleNodeBootstrapDelayMs * NANOS_PER_MS;
   }
 
   public long helloIntervalNanos() {

@@ -33,7 +33,7 @@ final class CompactionSchedule {
 
   private static final long REST_MS = 10_000;
 
-  /** Well above the default of {@code min-free}, so that resting logs do not stop writes. */
+  /** Well above the default of {@code min-free-space}, so that resting logs do not stop writes. */
   private static final long REST_FREE_BYTES = 1 << 30;
 
   /** Each pass begins a file. A sweep after this many passes merges them. */

@@ -130,7 +130,7 @@ class StoreFolderOwnershipTest {
   @Test
   void a_paused_owner_writes_nothing_after_a_takeover_and_the_winner_deletes_nothing() {
     ScriptedCluster staging = production.copy();
-    staging.restartAt(ScriptedCluster.SETTINGS.movedTo());
+    staging.restartAt(ScriptedCluster.SETTINGS.newClusterAddress());
     run(22_000, staging);
     production.nowMs += 22_000;
     assertFalse(writes(production));
@@ -162,7 +162,7 @@ class StoreFolderOwnershipTest {
     ScriptedCluster staging = isRecovered ? recovered(production.copy()) : production.copy();
     run(120_000, staging);
     assertFalse(writes(staging));
-    assertHas("moved-to = \"staging:1\"", staging.problem());
+    assertHas("new-cluster-address = \"staging:1\"", staging.problem());
 
     production.restartAt("production:1");
     assertNeverWrites(staging);

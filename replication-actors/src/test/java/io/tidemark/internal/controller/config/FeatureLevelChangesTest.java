@@ -88,7 +88,7 @@ class FeatureLevelChangesTest {
     int batches = controller.batches.size();
 
     assertEquals(
-        "this AlterSettings needs feature level 2, but the cluster is at level 1; upgrade all nodes, and then run 'tidemark raise-level'",
+        "this AlterSettings needs feature level 2, but the cluster is at level 1; upgrade all nodes, and then run 'tidemark raise-feature-level'",
         controller.message(AlterSettings.pauseMoves(true)));
     assertEquals(batches, controller.batches.size());
     run(OLD, 2);

@@ -44,8 +44,9 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.function.Executable;
 
 class SelfHealingTest {
-  private static final Duration HEAL_AFTER = HealingSettings.DEFAULT.healAfter();
-  private static final Duration BALANCE_AFTER = HealingSettings.DEFAULT.balanceAfter();
+  private static final Duration REPLACE_DOWN_NODE_AFTER =
+      HealingSettings.DEFAULT.replaceDownNodeAfter();
+  private static final Duration REBALANCE_DELAY = HealingSettings.DEFAULT.rebalanceDelay();
 
   private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2, 3);
 
@@ -57,7 +58,7 @@ class SelfHealingTest {
     succeeds(new CreateTopic(cluster.topicId(), name, partitions, replicas, Map.of()));
   }
 
-  private void healAfter(Duration time) {
+  private void replaceDownNodeAfter(Duration time) {
     cluster.heal();
     cluster.now += time.toNanos();
     cluster.heal();
@@ -67,7 +68,7 @@ class SelfHealingTest {
   private void settle() {
     for (int round = 0; round < 100; round++) {
       cluster.catchUp();
-      healAfter(BALANCE_AFTER);
+      replaceDownNodeAfter(REBALANCE_DELAY);
       ReassignmentPlan plan = plan();
       if (round > 3 && plan.moves().isEmpty() && plan.running() == 0) {
         return;
@@ -143,14 +144,14 @@ class SelfHealingTest {
     create("orders", 8, 3);
     for (int start = 2; start < 8; start++) {
       cluster.die(4);
-      healAfter(Duration.ofMinutes(5));
+      replaceDownNodeAfter(Duration.ofMinutes(5));
       cluster.restart(4, start, true);
-      healAfter(Duration.ofMinutes(1));
+      replaceDownNodeAfter(Duration.ofMinutes(1));
       cluster.catchUp();
     }
     assertEquals(List.of(0), replicasOn(4));
 
-    healAfter(HEAL_AFTER);
+    replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
     settle();
     assertEquals(List.of(6), replicasOn(4));
   }
@@ -159,10 +160,10 @@ class SelfHealingTest {
   void absences_with_long_runs_between_them_do_not_add_up() {
     for (int start = 2; start < 5; start++) {
       cluster.die(3);
-      healAfter(HEAL_AFTER.minusSeconds(1));
+      replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER.minusSeconds(1));
       assertEquals(List.of(), cluster.warnings);
       cluster.restart(3, start, true);
-      healAfter(HEAL_AFTER.dividedBy(2));
+      replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER.dividedBy(2));
     }
   }
 
@@ -179,7 +180,7 @@ class SelfHealingTest {
     cluster.heal();
     assertEquals(0, planned.size());
 
-    healAfter(Duration.ofSeconds(1));
+    replaceDownNodeAfter(Duration.ofSeconds(1));
     assertEquals(1, planned.size());
   }
 
@@ -201,9 +202,9 @@ class SelfHealingTest {
     create("orders", 200, 3);
     cluster.start(4);
 
-    healAfter(BALANCE_AFTER.minusSeconds(1));
+    replaceDownNodeAfter(REBALANCE_DELAY.minusSeconds(1));
     assertEquals(List.of(0), replicasOn(4));
-    healAfter(Duration.ofSeconds(1));
+    replaceDownNodeAfter(Duration.ofSeconds(1));
     cluster.heal();
 
     assertEquals(List.of(ReassignmentPlan.MAX_MOVES), replicasOn(4));
@@ -217,7 +218,7 @@ class SelfHealingTest {
     succeeds(AlterSettings.pauseMoves(true));
     succeeds(new DrainBroker(1));
 
-    healAfter(BALANCE_AFTER);
+    replaceDownNodeAfter(REBALANCE_DELAY);
     assertEquals(List.of(0), replicasOn(4));
     assertEquals(Set.of(Obstacle.PAUSED), waiting().keySet());
 
@@ -270,9 +271,9 @@ class SelfHealingTest {
     cluster.start(4);
     cluster.die(3);
 
-    healAfter(HEAL_AFTER.minusSeconds(1));
+    replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER.minusSeconds(1));
     assertEquals(List.of(6, 0), replicasOn(3, 4));
-    healAfter(Duration.ofSeconds(1));
+    replaceDownNodeAfter(Duration.ofSeconds(1));
     assertEquals(List.of(6, 6), replicasOn(3, 4));
     settle();
 
@@ -286,7 +287,7 @@ class SelfHealingTest {
     create("orders", 8, 3);
     cluster.start(4);
     cluster.die(3);
-    healAfter(HEAL_AFTER);
+    replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
 
     cluster.restart(3, 2, true);
     cluster.image.partitions().keySet().forEach(id -> cluster.propose(id, List.of(1, 2, 3)));
@@ -302,7 +303,7 @@ class SelfHealingTest {
     cluster.die(2);
     cluster.die(3);
 
-    healAfter(HEAL_AFTER);
+    replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
     assertEquals(List.of(0), replicasOn(4));
     assertEquals(Map.of(Obstacle.MANY_DOWN, 4, Obstacle.NO_LEADER, 2), waiting());
 
@@ -364,7 +365,7 @@ class SelfHealingTest {
   void copies_that_fill_a_disk_go_back_one_at_a_time_until_it_has_room() {
     create("orders", 200, 3);
     cluster.start(4);
-    healAfter(BALANCE_AFTER);
+    replaceDownNodeAfter(REBALANCE_DELAY);
 
     succeeds(new ReportDisk(4, NodeState.Disk.FULL));
     cluster.heal();
@@ -381,7 +382,7 @@ class SelfHealingTest {
     create("orders", 60, 3);
     cluster.start(4);
     cluster.die(3);
-    healAfter(HEAL_AFTER);
+    replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
     succeeds(new ReportDisk(4, NodeState.Disk.FULL));
     cluster.heal();
     assertEquals(Map.of(Obstacle.DISK_FULL, 50, Obstacle.NO_SPACE, 10), waiting());
@@ -396,13 +397,13 @@ class SelfHealingTest {
   void moves_to_a_node_with_failed_logs_do_not_keep_other_moves_from_starting() {
     create("orders", 200, 3);
     cluster.start(4);
-    healAfter(BALANCE_AFTER);
+    replaceDownNodeAfter(REBALANCE_DELAY);
     succeeds(
         new ControllerRequest.ReportReplicas(
             4, cluster.epoch(4), cluster.image.partitionsOn(4), List.of(), List.of()));
     cluster.start(5);
 
-    healAfter(BALANCE_AFTER);
+    replaceDownNodeAfter(REBALANCE_DELAY);
 
     assertEquals(List.of(ReassignmentPlan.MAX_MOVES, ReassignmentPlan.MAX_MOVES), replicasOn(4, 5));
   }
@@ -417,7 +418,7 @@ class SelfHealingTest {
             4, cluster.epoch(4), cluster.image.partitionsOn(4), List.of(), List.of()));
     cluster.die(3);
 
-    healAfter(HEAL_AFTER);
+    replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
 
     assertEquals(List.of(4), cluster.state(orders).adding());
   }
@@ -440,7 +441,7 @@ class SelfHealingTest {
     cluster.beat(4);
     create("orders", 8, 3);
     cluster.die(3);
-    healAfter(HEAL_AFTER);
+    replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
     settle();
 
     assertEquals(List.of(0), replicasOn(4));
@@ -453,7 +454,7 @@ class SelfHealingTest {
 
     cluster.leave(4);
     cluster.die(4);
-    healAfter(ControllerSettings.DEFAULT.sessionTimeout().multipliedBy(2));
+    replaceDownNodeAfter(ControllerSettings.DEFAULT.sessionTimeout().multipliedBy(2));
     assertEquals(Set.of(1, 2, 3), cluster.image.brokers().keySet());
   }
 
@@ -463,10 +464,10 @@ class SelfHealingTest {
     cluster.beat(4);
     cluster.die(4);
 
-    healAfter(HealingSettings.DEFAULT.forgetAfter().minusSeconds(1));
+    replaceDownNodeAfter(HealingSettings.DEFAULT.forgetAfter().minusSeconds(1));
     succeeds(new ControllerRequest.RevokeLease(4, 1, cluster.image.nextOffset()));
 
-    healAfter(Duration.ofSeconds(1));
+    replaceDownNodeAfter(Duration.ofSeconds(1));
     assertEquals(Set.of(1, 2, 3), cluster.image.brokers().keySet());
   }
 
@@ -514,7 +515,7 @@ class SelfHealingTest {
     cluster.refusesRemovalOf = 1;
 
     settle();
-    healAfter(HEAL_AFTER);
+    replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
 
     assertEquals(List.of(1, 2, 3), voters());
   }
@@ -524,12 +525,12 @@ class SelfHealingTest {
     cluster.vote(1, 2, 3);
     cluster.start(4);
     cluster.die(3);
-    healAfter(HEAL_AFTER);
+    replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
     cluster.die(4);
     cluster.register(3, 2, false, 33);
     cluster.beat(3);
 
-    healAfter(HEAL_AFTER);
+    replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
     settle();
 
     assertEquals(new UUID(33, 0), cluster.voters.get(2).directoryId());

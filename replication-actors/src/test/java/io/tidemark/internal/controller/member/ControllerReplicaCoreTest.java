@@ -85,7 +85,7 @@ class ControllerReplicaCoreTest {
 
   /** If it is elected then, it waits for a read of its log. */
   private void waitForOthers() {
-    now += QuorumSettings.DEFAULT.aloneAfterMs() * 1_000_000L;
+    now += QuorumSettings.DEFAULT.singleNodeBootstrapDelayMs() * 1_000_000L;
     core.timePassed();
     flush();
     core.timePassed();

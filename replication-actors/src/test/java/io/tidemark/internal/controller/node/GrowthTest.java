@@ -113,7 +113,7 @@ class GrowthTest {
     settle();
     assertEquals(Set.of(1), replicationFactors());
 
-    cluster.now += HealingSettings.DEFAULT.healAfter().toNanos();
+    cluster.now += HealingSettings.DEFAULT.replaceDownNodeAfter().toNanos();
     start(3, 4);
     assertEquals(Set.of(3), replicationFactors());
     assertEquals(List.of(1, 3, 4), voters());

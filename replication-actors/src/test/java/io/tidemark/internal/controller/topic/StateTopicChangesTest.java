@@ -71,7 +71,7 @@ class StateTopicChangesTest {
   private void settle() {
     for (int round = 0; round < 20; round++) {
       cluster.image.partitions().forEach((id, state) -> cluster.propose(id, state.replicas()));
-      cluster.now += HealingSettings.DEFAULT.balanceAfter().toNanos();
+      cluster.now += HealingSettings.DEFAULT.rebalanceDelay().toNanos();
       cluster.heal();
     }
     assertEquals(

@@ -187,7 +187,7 @@ public final class NodeProcesses implements AutoCloseable {
                 String.valueOf(arteryPortOf(id)),
                 "--rack",
                 "rack-" + id,
-                "--parent",
+                "--parent-pid",
                 String.valueOf(ProcessHandle.current().pid()),
                 "--seed"));
     node.addAll(addresses());

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
     versionProvider = VersionProvider.class,
     description = {
       "Takes a backup now, and waits until all of it is in the store. The nodes need --backup.",
-      "All but the list of the cluster's own store need a node with --http-changes.",
+      "All but the list of the cluster's own store need a node with --http-allow-changes.",
       "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
     })
 public final class BackupCommand implements Callable<Integer> {

@@ -13,13 +13,13 @@ import picocli.CommandLine.Command;
 
 /** Ends an upgrade. */
 @Command(
-    name = "raise-level",
+    name = "raise-feature-level",
     mixinStandardHelpOptions = true,
     versionProvider = VersionProvider.class,
     description = {
       "Raises the cluster's feature level after an upgrade, to the highest one that all nodes support."
           + " This cannot be undone: versions without that level no longer start.",
-      "The node must allow changes (node --http-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+      "The node must allow changes (node --http-allow-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
     })
 public final class RaiseFeatureLevelCommand implements Callable<Integer> {
   @CommandLine.Mixin private DashboardApiClient api;

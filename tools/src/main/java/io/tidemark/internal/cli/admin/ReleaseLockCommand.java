@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
     versionProvider = VersionProvider.class,
     description = {
       "Takes a lock from its holder, which takes up to 10 s.",
-      "The node must allow changes (node --http-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+      "The node must allow changes (node --http-allow-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
     })
 public final class ReleaseLockCommand implements Callable<Integer> {
   @CommandLine.Mixin private DashboardApiClient api;

@@ -8,12 +8,12 @@ import picocli.CommandLine.Command;
 
 /** Deletes all machines of a type that no node runs, for good. */
 @Command(
-    name = "remove-type",
+    name = "remove-machine-type",
     mixinStandardHelpOptions = true,
     versionProvider = VersionProvider.class,
     description = {
       "Deletes all machines of a type that no node runs, for good.",
-      "The node must allow changes (node --http-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+      "The node must allow changes (node --http-allow-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
     })
 public final class RemoveMachineTypeCommand implements Callable<Integer> {
   @CommandLine.Mixin private DashboardApiClient api;

@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
     versionProvider = VersionProvider.class,
     description = {
       "Fills an empty cluster of any size from a backup, or restores one topic under a new name."
-          + " It never overwrites data. The node needs --http-changes.",
+          + " It never overwrites data. The node needs --http-allow-changes.",
       "The nodes continue if this command is interrupted. Repeat it to wait for them again.",
       "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
     })

@@ -77,7 +77,7 @@ public class SelfHealingTest {
 
   private void start(int partitions, Map<String, ?> settings) {
     Map<String, Object> all = new HashMap<>(settings);
-    all.put("tidemark.healing.max-disk-usage", 100);
+    all.put("tidemark.healing.max-disk-usage-percent", 100);
     cluster = new LocalCluster(dir, all);
     records = cluster.createTopic(TOPIC, partitions);
     await(records.write(100));
@@ -216,7 +216,7 @@ public class SelfHealingTest {
     start(
         20,
         Map.of(
-            "tidemark.healing.balance-after",
+            "tidemark.healing.rebalance-delay",
             "1 s",
             "tidemark.controller.leader-balance-interval",
             "1 s"));

@@ -205,7 +205,7 @@ final class CommandQueue {
         pacer.receiverIsBusy(link.now());
         rewind();
       }
-    } else if (error == ErrorCode.SESSION_ENDED) {
+    } else if (error == ErrorCode.SESSION_EXPIRED) {
       calls.subList(0, numbered).forEach(it -> it.fail(error, response.message()));
       removeFirst(numbered);
       rewind();

@@ -5,7 +5,7 @@ import io.tidemark.machine.internal.core.model.MachineFailure;
 
 /** Protects a node from a timer whose command ends the JVM. A name is {@code TYPE/MACHINE/KEY}. */
 public interface TimerCrashGuard {
-  String SETTING = "tidemark.held-timers";
+  String SETTING = "tidemark.paused-timers";
   TimerCrashGuard NONE = new TimerCrashGuard() {};
 
   static String nameOf(String type, String id, String key) {

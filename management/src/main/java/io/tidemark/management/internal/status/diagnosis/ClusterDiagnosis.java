@@ -78,7 +78,7 @@ final class ClusterDiagnosis {
               restore.backup().time()));
     } else if (view.image().backups().isClosed()) {
       found.add(
-          Kind.RESTORE_AWAITED.of(
+          Kind.RESTORE_PENDING.of(
               "The cluster serves no calls until tidemark.restore.from has filled it."));
     } else if (view.image().backups().holdsWork()) {
       found.add(

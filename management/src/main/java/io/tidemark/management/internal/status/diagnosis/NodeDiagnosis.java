@@ -104,7 +104,7 @@ final class NodeDiagnosis {
     } else if (disk.full()) {
       found.add(
           Kind.DISK_FULL.of(
-              "The disk of node %s is full: %s. The node rejects records, to keep its reserve and tidemark.storage.min-free.",
+              "The disk of node %s is full: %s. The node rejects records, to keep its reserve and tidemark.storage.min-free-space.",
               id, space()));
     } else if (!failed.isEmpty()) {
       found.add(
@@ -186,7 +186,7 @@ final class NodeDiagnosis {
               "The disk of node %d is slow: a flush takes %,d ms.", id, disk.flushMs()));
     }
     if (!disk.full() && disk.freeBytes() < disk.sizeBytes() / 100 * LOW_PERCENT) {
-      found.add(Kind.DISK_LOW.of("The disk of node %s is almost full: %s.", id, space()));
+      found.add(Kind.DISK_SPACE_LOW.of("The disk of node %s is almost full: %s.", id, space()));
     }
   }
 
@@ -231,7 +231,10 @@ final class NodeDiagnosis {
   private void checkBackgroundWork() {
     report.failures().stream()
         .limit(MAX_FAILURES)
-        .map(it -> Kind.WORK_FAILED.of("%s fails on node %s: %s", it.work(), id, it.reason()))
+        .map(
+            it ->
+                Kind.BACKGROUND_TASK_FAILED.of(
+                    "%s fails on node %s: %s", it.work(), id, it.reason()))
         .forEach(found::add);
   }
 

@@ -17,7 +17,7 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
     int end =
         switch (kind) {
           case WORK_PARKED, MACHINE_FAILED, MACHINE_DIVERGED -> text.indexOf(". ");
-          case WORK_FAILED -> text.indexOf(": ");
+          case BACKGROUND_TASK_FAILED -> text.indexOf(": ");
           default -> -1;
         };
     String hint = ". The details need a login that may read machines and entities.";
@@ -26,7 +26,7 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
 
   /** Causes come before their effects. {@code docs/how-to/operating.md} explains each kind. */
   public enum Kind {
-    RESTORE_AWAITED(
+    RESTORE_PENDING(
         Severity.CRITICAL,
         "Start all voters. If the restore does not begin then, another problem names the reason."),
     RESTORING(
@@ -44,7 +44,7 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
         "Delete records, or enlarge the disk. The node then continues by itself."),
     NODE_DOWN(
         Severity.WARNING,
-        "Start the node again. If it is gone for good, drain it, or wait: other nodes replace it after tidemark.healing.heal-after."),
+        "Start the node again. If it is gone for good, drain it, or wait: other nodes replace it after tidemark.healing.replace-down-node-after."),
     NODE_UNREACHABLE(
         Severity.WARNING,
         "Ask that node for its status, too. If it answers, check the network and firewalls between the nodes. If not, check its machine."),
@@ -71,9 +71,9 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
     OBJECT_STORE_FAILED(
         Severity.WARNING,
         "Check the store, tidemark.backup.url and the credentials. The node retries, and keeps new records on its disk meanwhile."),
-    WORK_FAILED(
+    BACKGROUND_TASK_FAILED(
         Severity.WARNING, "Remove the cause; that node's log has the details. The node retries."),
-    DISK_LOW(Severity.INFO, "Delete records, or enlarge the disk."),
+    DISK_SPACE_LOW(Severity.INFO, "Delete records, or enlarge the disk."),
     FOLLOWER_BEHIND(
         Severity.WARNING,
         "Wait if the lag shrinks. If it grows, check the node's disk, processor and network, and tidemark.replication.throttled-rate."),
@@ -106,16 +106,16 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
     BACKUP_FAILED(
         Severity.WARNING,
         "The controller retries, and the leaders upload lost objects again. 'tidemark backup' tries at once, and shows what it waits for."),
-    ALONE(Severity.WARNING, "Start two more nodes. Replicas and votes follow by themselves."),
-    FEW_VOTERS(
+    SINGLE_NODE(Severity.WARNING, "Start two more nodes. Replicas and votes follow by themselves."),
+    TOO_FEW_VOTERS(
         Severity.WARNING,
         "Run three nodes with storage. They get votes by themselves, unless you have removed a voter: then call TidemarkAdmin.addVoter."),
-    FEW_REPLICAS(
+    TOO_FEW_REPLICAS(
         Severity.WARNING,
         "Run three nodes, and wait for the moves. If you chose the number of replicas, raise it with TidemarkAdmin.reassignPartition."),
     NO_STANDBY(
         Severity.WARNING, "Wait while the nodes load. Start each type of machines on each node."),
-    VOTERS_OUTDATED(
+    VOTERS_SETTING_OUTDATED(
         Severity.INFO, "List three nodes in that setting before the node's next start."),
     BACKUP_OVERDUE(
         Severity.WARNING,
@@ -128,10 +128,10 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
         "Read the consumer's log, and look at that record. The consumer hangs, fails on the record, or does not commit."),
     GROUP_EMPTY(Severity.INFO, "Start its consumers, unless the group is no longer needed."),
     DRAINING(Severity.INFO, "Stop the node when it is drained."),
-    MOVING(
+    REASSIGNMENT_IN_PROGRESS(
         Severity.INFO,
         "Wait. If the moves take too long or disturb clients, change their rate, or pause them."),
-    MOVES_WAITING(Severity.INFO, "They start by themselves when that has changed.");
+    REASSIGNMENT_WAITING(Severity.INFO, "They start by themselves when that has changed.");
 
     private final Severity severity;
     private final String advice;

@@ -28,7 +28,7 @@ final class ReassignmentDiagnosis {
     ReassignmentPlan plan = ReassignmentPlanner.plan(view.image());
     if (plan.running() > 0) {
       found.add(
-          Kind.MOVING.of(
+          Kind.REASSIGNMENT_IN_PROGRESS.of(
               "Moving %s. The new replicas still lack %s.",
               QuantityFormatter.count(plan.running(), "partition"),
               QuantityFormatter.count(recordsToCopy(view), "record")));
@@ -36,13 +36,15 @@ final class ReassignmentDiagnosis {
     plan.waiting()
         .forEach(
             (obstacle, count) ->
-                found.add(Kind.MOVES_WAITING.of("%s, because %s.", waits(count), obstacle.text())));
+                found.add(
+                    Kind.REASSIGNMENT_WAITING.of(
+                        "%s, because %s.", waits(count), obstacle.text())));
     if (plan.running() == 0
         && !plan.moves().isEmpty()
         && !plan.moves().get(0).purpose().isUrgent()) {
       found.add(
-          Kind.MOVES_WAITING.of(
-              "%s until the same nodes have run for tidemark.healing.balance-after.",
+          Kind.REASSIGNMENT_WAITING.of(
+              "%s until the same nodes have run for tidemark.healing.rebalance-delay.",
               waits(plan.moves().size())));
     }
     return found;

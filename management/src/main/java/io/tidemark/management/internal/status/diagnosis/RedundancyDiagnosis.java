@@ -39,7 +39,8 @@ final class RedundancyDiagnosis {
             .toList();
     if (needed.size() == 1 && view.voters().size() == 1) {
       return List.of(
-          Kind.ALONE.of("Node %s is alone: no other node has a copy of its data.", needed.get(0)));
+          Kind.SINGLE_NODE.of(
+              "Node %s is alone: no other node has a copy of its data.", needed.get(0)));
     }
     RedundancyDiagnosis cluster = new RedundancyDiagnosis(view);
     cluster.checkVoters();
@@ -58,7 +59,7 @@ final class RedundancyDiagnosis {
             .reduce(view.voters().size(), Math::min);
     if (voters > 0 && voters < ReplicaCount.SAFE) {
       found.add(
-          Kind.FEW_VOTERS.of(
+          Kind.TOO_FEW_VOTERS.of(
               "The controller quorum has %s, and needs %s to survive the loss of one.",
               QuantityFormatter.count(voters, "voter"), ReplicaCount.SAFE));
     }
@@ -67,7 +68,7 @@ final class RedundancyDiagnosis {
             (id, peer) -> {
               if (peer.report() != null && peer.report().hasOutdatedVoters()) {
                 found.add(
-                    Kind.VOTERS_OUTDATED.of(
+                    Kind.VOTERS_SETTING_OUTDATED.of(
                         "Node %s names no other active node in tidemark.controller.voters. With an empty directory, it may not find the cluster, or form a new one.",
                         id));
               }
@@ -76,11 +77,11 @@ final class RedundancyDiagnosis {
 
   private void checkReplicas() {
     check(
-        Kind.FEW_REPLICAS,
+        Kind.TOO_FEW_REPLICAS,
         "The loss of one node would lose records of %s, with only one replica.",
         (topic, id) -> image.partition(id).replicationFactor() == 1);
     check(
-        Kind.FEW_REPLICAS,
+        Kind.TOO_FEW_REPLICAS,
         "The loss of one node would stop writes to %s, where min-insync-replicas needs all replicas.",
         (topic, id) -> {
           int replicas = image.partition(id).replicationFactor();

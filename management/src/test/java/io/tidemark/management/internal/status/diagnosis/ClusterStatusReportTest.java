@@ -155,7 +155,7 @@ class ClusterStatusReportTest {
         List.of(kind),
         status().problems().stream()
             .map(Problem::kind)
-            .filter(it -> it != Kind.MOVES_WAITING)
+            .filter(it -> it != Kind.REASSIGNMENT_WAITING)
             .toList());
     assertTrue(status().problems().get(0).text().contains(text), status().problems()::toString);
   }
@@ -236,7 +236,7 @@ class ClusterStatusReportTest {
     failures.add(new BackgroundFailures.Failure("Outbox 'orders'", "no topic"));
     reports(3, SOUND, WHOLE);
 
-    assertOnly(Kind.WORK_FAILED, "Outbox 'orders' fails on node 3: no topic");
+    assertOnly(Kind.BACKGROUND_TASK_FAILED, "Outbox 'orders' fails on node 3: no topic");
   }
 
   private void assign(Integer... nodes) {
@@ -254,18 +254,18 @@ class ClusterStatusReportTest {
       apply(new MetadataRecord.NodeChanged(id, NodeState.ACTIVE.with(NodeState.Mode.NO_STORAGE)));
     }
 
-    assertOnly(Kind.ALONE, "Node 1 is alone");
+    assertOnly(Kind.SINGLE_NODE, "Node 1 is alone");
   }
 
   @Test
   void a_topic_or_a_quorum_that_needs_each_of_its_nodes_is_not_healthy() {
     assign(1);
-    assertOnly(Kind.FEW_REPLICAS, "lose records of topic 'orders'");
+    assertOnly(Kind.TOO_FEW_REPLICAS, "lose records of topic 'orders'");
     assign(1, 2);
-    assertOnly(Kind.FEW_REPLICAS, "stop writes to topic 'orders'");
+    assertOnly(Kind.TOO_FEW_REPLICAS, "stop writes to topic 'orders'");
     assign(1, 2, 3);
     voters.remove(2);
-    assertOnly(Kind.FEW_VOTERS, "has 2 voters");
+    assertOnly(Kind.TOO_FEW_VOTERS, "has 2 voters");
   }
 
   @Test
@@ -273,7 +273,7 @@ class ClusterStatusReportTest {
     hasOutdatedVoters = true;
     reports(1, SOUND, WHOLE);
 
-    assertEquals(Kind.VOTERS_OUTDATED, status().problems().get(0).kind());
+    assertEquals(Kind.VOTERS_SETTING_OUTDATED, status().problems().get(0).kind());
   }
 
   @Test
