@@ -16,7 +16,7 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect.Send;
-import io.tidemark.internal.replication.follower.FollowerCore.Identities;
+import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import io.tidemark.internal.retry.RetryState;
 import java.nio.ByteBuffer;
@@ -181,8 +181,8 @@ final class FallbackMetadataFetcher {
     }
     heardFrom(response.currentLeader(), step);
     if (error == ErrorCode.SNAPSHOT_NEEDED) {
-      Identities reader =
-          new Identities(PartitionId.METADATA, self, -1, NO_DIRECTORY, leader, epoch);
+      FollowerIdentity reader =
+          new FollowerIdentity(PartitionId.METADATA, self, -1, NO_DIRECTORY, leader, epoch);
       if (snapshot == null || !snapshot.who.equals(reader)) {
         snapshot = new SnapshotFetcher(reader, settings, ids);
       }

@@ -17,7 +17,7 @@ import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.follower.FollowerCore;
-import io.tidemark.internal.replication.follower.FollowerCore.Identities;
+import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import java.util.function.Consumer;
 
@@ -38,7 +38,7 @@ final class QuorumFollower {
 
   private String broken;
 
-  QuorumFollower(Identities who, VoterSet voters, QuorumSettings settings, Start from) {
+  QuorumFollower(FollowerIdentity who, VoterSet voters, QuorumSettings settings, Start from) {
     this.core =
         new FollowerCore(who, settings.replication(), from.writer(), from.committed(), from.ids());
     this.ids = from.ids();

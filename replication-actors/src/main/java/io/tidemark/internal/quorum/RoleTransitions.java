@@ -26,7 +26,7 @@ import io.tidemark.internal.quorum.model.QuorumStep;
 import io.tidemark.internal.quorum.model.VoteStore;
 import io.tidemark.internal.quorum.model.VoterSet;
 import io.tidemark.internal.replication.ReplicaEffect;
-import io.tidemark.internal.replication.follower.FollowerCore.Identities;
+import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.replication.leader.CommitRule;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import java.util.List;
@@ -344,8 +344,9 @@ class RoleTransitions {
         new QuorumVote(epoch, leader, vote.votedFor(), vote.votedDirectory()),
         step,
         then -> {
-          Identities who =
-              new Identities(PartitionId.METADATA, me.self(), -1, me.directoryId(), leader, epoch);
+          FollowerIdentity who =
+              new FollowerIdentity(
+                  PartitionId.METADATA, me.self(), -1, me.directoryId(), leader, epoch);
           QuorumFollower.Start from =
               new QuorumFollower.Start(voteStore.writer(), highWatermark, ids);
           following = new QuorumFollower(who, voters, settings, from);

@@ -11,7 +11,7 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.replication.ReplicaEffect.Report;
 import io.tidemark.internal.replication.ReplicaEffect.Send;
-import io.tidemark.internal.replication.follower.FollowerCore.Identities;
+import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import io.tidemark.internal.retry.RetryState;
 import java.nio.ByteBuffer;
@@ -29,7 +29,7 @@ final class SnapshotFetcher {
    */
   static final int MAX_BYTES = 256 << 20;
 
-  final Identities who;
+  final FollowerIdentity who;
   private final QuorumSettings settings;
   private final RetryState part;
 
@@ -38,7 +38,7 @@ final class SnapshotFetcher {
 
   private ByteBuffer received = ByteBuffer.allocate(0);
 
-  SnapshotFetcher(Identities who, QuorumSettings settings, RequestIdGenerator ids) {
+  SnapshotFetcher(FollowerIdentity who, QuorumSettings settings, RequestIdGenerator ids) {
     this.who = who;
     this.settings = settings;
     this.part = new RetryState(ids);

@@ -13,6 +13,7 @@ import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.follower.FollowerCore;
+import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import java.nio.ByteBuffer;
 import java.util.function.Supplier;
@@ -69,7 +70,7 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
   }
 
   private FetchResponse head() {
-    FollowerCore.Identities who = follower.following();
+    FollowerIdentity who = follower.following();
     return FetchResponse.of(
         writer.log(), highWatermark(), new CurrentLeader(who.leader(), who.leaderEpoch()));
   }

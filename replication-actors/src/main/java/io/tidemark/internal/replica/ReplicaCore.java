@@ -38,7 +38,7 @@ import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.follower.FollowerCore;
-import io.tidemark.internal.replication.follower.FollowerCore.Identities;
+import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import io.tidemark.internal.stream.StreamWalk;
@@ -329,8 +329,8 @@ public class ReplicaCore {
       leading.start(step);
       report("leading from offset " + log.endOffset(), step);
     } else if (state.leader() != PartitionState.NO_LEADER) {
-      Identities who =
-          new Identities(
+      FollowerIdentity who =
+          new FollowerIdentity(
               partition, self, view.brokerEpoch(), null, state.leader(), state.leaderEpoch());
       PartitionFollowerCore following =
           new PartitionFollowerCore(

@@ -18,6 +18,7 @@ import io.tidemark.internal.replication.ReplicaEffect.Send;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.follower.FollowerCore;
+import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -30,7 +31,7 @@ class DamagedOffsetsTest {
 
   private final FollowerCore follower =
       new FollowerCore(
-          new FollowerCore.Identities(PartitionId.METADATA, 1, 7, null, 2, 4),
+          new FollowerIdentity(PartitionId.METADATA, 1, 7, null, 2, 4),
           ReplicaSettings.DEFAULT,
           new LogWriter(logWithOneRecord()),
           1,

@@ -20,6 +20,7 @@ import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.follower.FollowerCore;
+import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -37,7 +38,7 @@ class OldCopyTest {
         LogState.EMPTY.apply(new LogEvent.BatchesAppended(builder.build(0, 4), highWatermark));
     FollowerCore follower =
         new FollowerCore(
-            new FollowerCore.Identities(PartitionId.METADATA, 1, 7, null, 2, 6),
+            new FollowerIdentity(PartitionId.METADATA, 1, 7, null, 2, 6),
             ReplicaSettings.DEFAULT,
             new LogWriter(log),
             highWatermark,

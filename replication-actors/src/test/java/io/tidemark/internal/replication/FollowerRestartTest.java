@@ -9,6 +9,7 @@ import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.replica.ScenarioBatches;
 import io.tidemark.internal.replication.follower.FollowerCore;
+import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +24,7 @@ class FollowerRestartTest {
               .apply(new LogEvent.CleaningStarted(false)));
   private final FollowerCore follower =
       new FollowerCore(
-          new FollowerCore.Identities(ReplicaScenario.PARTITION, 2, 1, null, 1, 3),
+          new FollowerIdentity(ReplicaScenario.PARTITION, 2, 1, null, 1, 3),
           ReplicaSettings.DEFAULT,
           writer,
           2,

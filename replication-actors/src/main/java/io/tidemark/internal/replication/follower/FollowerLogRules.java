@@ -1,8 +1,10 @@
 package io.tidemark.internal.replication.follower;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.index.LeaderEpochs.OffsetsForLeaderEpoch;
+import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatch;
@@ -10,7 +12,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Decides how a follower's log is truncated to match its leader's. */
+/** Validates what a follower has fetched, and calculates where a diverged log is truncated. */
 public final class FollowerLogRules {
   private FollowerLogRules() {}
 
@@ -57,6 +59,26 @@ public final class FollowerLogRules {
    * @param problem why the next batch is invalid; null when all are valid
    */
   public record ValidatedBatches(ParsedBatches good, String problem) {}
+
+  /**
+   * Describes an offset in a successful response that no leader's log can have, or returns null.
+   * Following such an offset would delete records that the follower must keep.
+   */
+  static String problemOfOffsets(FetchResponse response) {
+    if (response.error() != ErrorCode.NONE) {
+      return null;
+    }
+    if (response.logStartOffset() > response.highWatermark()) {
+      return "a log start offset above the high watermark";
+    }
+    if (response.cleaned().highWatermark() > response.highWatermark()) {
+      return "a cleaned high watermark above the high watermark";
+    }
+    if (response.archived().localStartOffset() > response.highWatermark()) {
+      return "a local start offset above the high watermark";
+    }
+    return null;
+  }
 
   /** Returns the batches that continue the log, up to the first invalid one. */
   public static ValidatedBatches check(LogState log, ByteBuffer records, int ownEpoch) {

@@ -1,0 +1,375 @@
+package io.tidemark.internal.replication.follower;
+
+import static io.tidemark.internal.retry.RetryState.NEVER;
+
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.replication.LogWriter;
+import io.tidemark.internal.replication.ReplicaEffect.Send;
+import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.throttle.FetchRetryPacer;
+import io.tidemark.internal.replication.throttle.ReplicationThrottle;
+import io.tidemark.internal.retry.RequestIdGenerator;
+import io.tidemark.internal.retry.RetryState;
+
+/**
+ * Sends a follower's requests to its leader, and decides when each of them is due.
+ *
+ * <p>A busy follower fetches again at once, but a node with thousands of partitions cannot afford
+ * that for all of them. An idle follower therefore lets the leader hold its fetch for longer, or
+ * <em>parks</em> it, which means that the fetch waits for {@link FetchRequest#PARKED_WAIT_MS}. A
+ * follower outside the ISR waits for its {@link CatchUpThrottle}, and a failed request is repeated
+ * after a backoff.
+ *
+ * <p>Invariant: at most one request is outstanding. While the log is being written, that can only
+ * be a fetch of the records after the append in flight.
+ */
+final class FetchScheduler {
+  /** What the follower is waiting for. */
+  enum Phase {
+    /** A fetch is outstanding. */
+    FETCHING,
+    /** The fetch offset was out of range, and the follower asks the leader about its log. */
+    FETCHING_EPOCH_OFFSETS,
+    /** The follower reads the state at its leader's local start offset from the object store. */
+    READING_TRAILER,
+    /** The log began after a deletion, and the follower asks which producers wrote before. */
+    FETCHING_PRODUCERS,
+    /** The log is being written. */
+    WRITING,
+    /** Pausing after a failure, or waiting for permission to catch up. */
+    BACKING_OFF,
+    /** The leader has a newer epoch, or lacks committed records; waiting for new metadata. */
+    FENCED
+  }
+
+  /**
+   * How long a reader counts as present after its last fetch. Idle readers fetch again within half
+   * a second, busy ones less often.
+   */
+  private static final long READERS_STAY_NANOS = 5_000_000_000L;
+
+  private static final long LONGEST_PAUSE_NANOS = 1_000_000_000;
+
+  private final FollowerIdentity who;
+  private final ReplicaSettings settings;
+  private final LogWriter writer;
+  private final FollowerHighWatermark highWatermark;
+  private final PushedRecordBuffer pushed;
+  private final RetryState request;
+  private Phase phase = Phase.BACKING_OFF;
+  private long readersStayUntil;
+  private int waitMs;
+  private boolean takesPushes;
+  private boolean leaderForgotProducers;
+
+  /** Null while this replica is in sync, because it is not throttled then. */
+  private CatchUpThrottle catchUp;
+
+  /** Null in a quorum. Its fetches are heartbeats, which are neither delayed nor parked. */
+  private FetchRetryPacer retries;
+
+  /** Whether the deadline leads to a retry that has not reserved its time yet. */
+  private boolean retriesNext;
+
+  /** The next fetch waits for the throttle or a turn. */
+  private boolean throttled;
+
+  private long failingSince = Long.MAX_VALUE;
+
+  /** Whether the outstanding request is for the records after the append in flight. */
+  private boolean fetchingAhead;
+
+  /** Null before the first fetch. */
+  private FetchRequest lastFetch;
+
+  FetchScheduler(
+      FollowerIdentity who,
+      ReplicaSettings settings,
+      LogWriter writer,
+      FollowerHighWatermark highWatermark,
+      RequestIdGenerator ids) {
+    this.who = who;
+    this.settings = settings;
+    this.writer = writer;
+    this.highWatermark = highWatermark;
+    this.pushed = new PushedRecordBuffer(who.leaderEpoch(), settings.fetchMaxBytes());
+    this.request = new RetryState(ids);
+    this.waitMs = settings.fetchMaxWaitMs();
+  }
+
+  Phase phase() {
+    return phase;
+  }
+
+  FetchRequest lastFetch() {
+    return lastFetch;
+  }
+
+  /** The records that the leader has sent as additional responses to these fetches. */
+  PushedRecordBuffer pushed() {
+    return pushed;
+  }
+
+  boolean awaits(long answeredId) {
+    return request.awaits(answeredId);
+  }
+
+  void setTakesPushes(boolean takes) {
+    takesPushes = takes;
+  }
+
+  void readerAsked(long now) {
+    readersStayUntil = now + READERS_STAY_NANOS;
+  }
+
+  void setInSync(boolean inSync, ReplicationThrottle throttle, long now) {
+    retries = throttle.retries();
+    if (!inSync && catchUp == null) {
+      catchUp = new CatchUpThrottle(throttle);
+      // A leader adds only a follower that has fetched recently.
+      request.retryAt(isParked() ? Math.min(request.dueAt(), now) : request.dueAt());
+    } else if (inSync && catchUp != null) {
+      releaseTurn();
+      catchUp = null;
+      request.retryAt(phase == Phase.BACKING_OFF ? now : request.dueAt());
+    }
+  }
+
+  void start(ReplicaStep step) {
+    readersStayUntil = step.now();
+    fetch(step);
+  }
+
+  void fetch(ReplicaStep step) {
+    request.end(NEVER);
+    attemptFetch(step);
+  }
+
+  /**
+   * Fetches again after a response without records. An idle partition should cost nothing, so an
+   * in-sync follower whose records are all committed parks its fetch. Only new records or deletions
+   * concern it then, and the leader wakes it if it does not acknowledge those.
+   *
+   * @param progressed whether the response has changed the high watermark
+   * @param awaitsUpload whether the follower needs to hear of an upload, and so must not park
+   */
+  void fetchAfterEmptyResponse(boolean progressed, boolean awaitsUpload, ReplicaStep step) {
+    if (lastFetch.maxWaitMs() == 0) {
+      pushed.forgetMissing();
+    }
+    // A lagging replica gets no records only while the leader throttles it.
+    boolean idle = !progressed && !fetchingAhead && highWatermark.missingFrom(writer.log()) <= 0;
+    waitMs = idle ? Math.min(2 * waitMs, settings.idleWaitMaxMs()) : settings.fetchMaxWaitMs();
+    if (idle && !awaitsUpload && mayPark()) {
+      send(writer.log(), FetchRequest.PARKED_WAIT_MS, step);
+    } else {
+      fetch(step);
+    }
+  }
+
+  private boolean mayPark() {
+    return retries != null && catchUp == null && highWatermark.local() == writer.log().endOffset();
+  }
+
+  private boolean isParked() {
+    return phase == Phase.FETCHING && lastFetch.isParked();
+  }
+
+  void wakeUp(ReplicaStep step) {
+    if (isParked()) {
+      resetWait();
+      fetch(step);
+    }
+  }
+
+  /** Returns to the configured maximum wait, because the partition is no longer idle. */
+  void resetWait() {
+    waitMs = settings.fetchMaxWaitMs();
+  }
+
+  /**
+   * Fetches the next records while the disk writes the last ones, so that network and disk work in
+   * parallel. Only a lagging replica does this. An in-sync replica must acknowledge with its next
+   * fetch that all its records are durable. Lagging replicas get an immediate answer, because the
+   * leader has the records already.
+   */
+  void fetchAhead(ReplicaStep step) {
+    LogState withInFlight = writer.withInFlight();
+    if (withInFlight != writer.log() && mayFetchAt(withInFlight, step.now()) <= step.now()) {
+      fetchingAhead = true;
+      send(withInFlight, 0, step);
+    }
+  }
+
+  void askForEpochOffsets(ReplicaStep step) {
+    pushed.reset();
+    phase = Phase.FETCHING_EPOCH_OFFSETS;
+    int epoch = Math.max(0, writer.log().lastEpoch());
+    ask(new OffsetsForLeaderEpochRequest(who.partition(), who.leaderEpoch(), epoch), 0, step);
+  }
+
+  /** Stops asking for the earlier producers, because the leader does not know them either. */
+  void fetchWithoutProducers(ReplicaStep step) {
+    leaderForgotProducers = true;
+    fetch(step);
+  }
+
+  /** Returns the ID for a read from the object store, which always ends and needs no deadline. */
+  long awaitTrailer() {
+    releaseTurn();
+    pushed.reset();
+    phase = Phase.READING_TRAILER;
+    fetchingAhead = false;
+    return request.send(NEVER);
+  }
+
+  void answered() {
+    request.end(NEVER);
+  }
+
+  /** Resets the backoff, and charges the fetched bytes to the throttle. */
+  void succeeded(int bytes, long now) {
+    failingSince = Long.MAX_VALUE;
+    if (catchUp != null) {
+      catchUp.received(bytes, now);
+    }
+  }
+
+  void awaitWrite() {
+    phase = Phase.WRITING;
+    fetchingAhead = false;
+    request.end(NEVER);
+  }
+
+  void resumeAfterWrite(ReplicaStep step) {
+    if (fetchingAhead) {
+      phase = Phase.FETCHING;
+    } else {
+      fetch(step);
+    }
+  }
+
+  void fenced() {
+    releaseTurn();
+    phase = Phase.FENCED;
+    request.end(NEVER);
+  }
+
+  /**
+   * Pauses after a failure. A partition's pause grows to half the time that it has been failing.
+   */
+  void backOff(long now) {
+    releaseTurn();
+    phase = Phase.BACKING_OFF;
+    failingSince = Math.min(failingSince, now);
+    long grown = retries == null ? 0 : Math.min((now - failingSince) / 2, LONGEST_PAUSE_NANOS);
+    request.end(now + Math.max(grown, settings.retryBackoffMs() * ReplicaSettings.NANOS_PER_MS));
+    retriesNext = true;
+  }
+
+  /** Lets another replica of this node catch up instead. */
+  void releaseTurn() {
+    if (catchUp != null) {
+      catchUp.leave();
+    }
+  }
+
+  long nextDeadline() {
+    return phase == Phase.WRITING ? NEVER : request.dueAt();
+  }
+
+  void timePassed(ReplicaStep step) {
+    if (step.now() < nextDeadline()) {
+      return;
+    }
+    if (retriesNext && retries != null) {
+      retriesNext = false;
+      request.retryAt(retries.reserve(who.leader(), step.now()));
+      if (step.now() < nextDeadline()) {
+        return;
+      }
+    }
+    if ((phase == Phase.FETCHING && !throttled)
+        || phase == Phase.FETCHING_EPOCH_OFFSETS
+        || phase == Phase.FETCHING_PRODUCERS) {
+      resetWait();
+      releaseTurn();
+    }
+    if (phase == Phase.FETCHING_EPOCH_OFFSETS) {
+      askForEpochOffsets(step);
+    } else {
+      attemptFetch(step);
+    }
+  }
+
+  private void attemptFetch(ReplicaStep step) {
+    fetchingAhead = false;
+    // Before it can lead, it must be able to tell a new producer from one whose batches it lacks.
+    boolean lacksProducers =
+        catchUp != null && !leaderForgotProducers && !writer.log().producers().earlier().areKnown();
+    if (request.isOpen() ? phase == Phase.FETCHING_PRODUCERS : lacksProducers) {
+      phase = Phase.FETCHING_PRODUCERS;
+      int producers = OffsetsForLeaderEpochRequest.PRODUCERS;
+      ask(new OffsetsForLeaderEpochRequest(who.partition(), who.leaderEpoch(), producers), 0, step);
+      return;
+    }
+    long opensAt = mayFetchAt(writer.log(), step.now());
+    throttled = opensAt > step.now();
+    if (throttled) {
+      // While a repetition waits, the late answer to its first attempt still counts.
+      phase = request.isOpen() ? Phase.FETCHING : Phase.BACKING_OFF;
+      request.retryAt(opensAt);
+      retriesNext = false;
+      return;
+    }
+    phase = Phase.FETCHING;
+    // The leader holds a fetch of records that it has pushed, unless the fetch may not wait.
+    boolean isUrgent = fetchesOffsetsOnly() || pushed.areMissing(writer.log().endOffset());
+    send(writer.log(), isUrgent ? 0 : waitMs, step);
+  }
+
+  private long mayFetchAt(LogState withInFlight, long now) {
+    return catchUp == null ? now : catchUp.opensAt(highWatermark.missingFrom(withInFlight), now);
+  }
+
+  private boolean fetchesOffsetsOnly() {
+    return catchUp != null && catchUp.fetchesOffsetsOnly();
+  }
+
+  private void send(LogState withInFlight, int maxWaitMs, ReplicaStep step) {
+    throttled = false;
+    int minBytes = maxWaitMs == FetchRequest.PARKED_WAIT_MS ? 1 : settings.fetchMinBytes();
+    lastFetch =
+        new FetchRequest(
+            who.self(),
+            who.brokerEpoch(),
+            who.directoryId(),
+            maxWaitMs,
+            readersStayUntil - step.now() > 0 ? 0 : minBytes,
+            who.partition(),
+            who.leaderEpoch(),
+            withInFlight.endOffset(),
+            writer.log().endOffset(),
+            withInFlight.lastEpoch(),
+            writer.log().startOffset(),
+            fetchesOffsetsOnly() ? 0 : settings.fetchMaxBytes(),
+            highWatermark.local(),
+            "");
+    long id = ask(lastFetch, maxWaitMs, step);
+    if (takesPushes) {
+      pushed.fetchSent(id);
+    }
+  }
+
+  private long ask(ReplicaRequest<?> question, int maxWaitMs, ReplicaStep step) {
+    retriesNext = true;
+    long timeout = (maxWaitMs + settings.requestTimeoutMs()) * ReplicaSettings.NANOS_PER_MS;
+    long id = request.send(step.now() + timeout);
+    step.add(new Send(id, who.leader(), question));
+    return id;
+  }
+}

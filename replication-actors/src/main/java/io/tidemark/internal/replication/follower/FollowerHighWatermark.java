@@ -1,0 +1,57 @@
+package io.tidemark.internal.replication.follower;
+
+import io.tidemark.internal.log.LogState;
+
+/**
+ * Tracks a follower's own high watermark, and the high watermark that its leader has announced.
+ *
+ * <p>The two differ while the follower lacks committed records. It remembers the leader's value,
+ * and moves its own towards that value as the records become durable.
+ */
+final class FollowerHighWatermark {
+  private long local;
+  private long leader;
+
+  FollowerHighWatermark(long initial) {
+    local = initial;
+    leader = initial;
+  }
+
+  long local() {
+    return local;
+  }
+
+  long leader() {
+    return leader;
+  }
+
+  void setLeader(long offset) {
+    leader = offset;
+  }
+
+  /** After a divergence, the leader's value says nothing about the records in the local log. */
+  void forgetLeader() {
+    leader = local;
+  }
+
+  /** Adopts the leader's value as far as the log reaches, and returns whether that was a change. */
+  boolean followLeader(LogState log) {
+    long before = local;
+    local = clamp(leader, log);
+    return local != before;
+  }
+
+  /** Keeps the local value within a log that has changed, without adopting the leader's value. */
+  void keepWithin(LogState log) {
+    local = clamp(local, log);
+  }
+
+  /** Returns how many committed records the log lacks; zero or less if it has all of them. */
+  long missingFrom(LogState log) {
+    return leader - log.endOffset();
+  }
+
+  private static long clamp(long offset, LogState log) {
+    return Math.max(log.localStartOffset(), Math.min(offset, log.endOffset()));
+  }
+}

@@ -1,0 +1,98 @@
+package io.tidemark.internal.replication.follower;
+
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.LogRestarted;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaEffect.Report;
+import io.tidemark.internal.replication.ReplicaStep;
+
+/**
+ * Keeps a follower in step with what its leader has removed from the older part of the log.
+ *
+ * <p>A leader deletes expired records, compacts its log, and moves segments to the object store.
+ * Appending fetched records reproduces none of this, so each fetch response says how far the leader
+ * has got. This class remembers those offsets, and derives the log events that the follower must
+ * write before it may append again.
+ */
+final class LeaderCleanupTracker {
+  private final FollowerIdentity who;
+  private long leaderStart;
+  private FetchResponse.Archived archived = FetchResponse.Archived.UNKNOWN;
+
+  /** The leader's compaction pass whose result this follower copies; −1 for none. */
+  private long copiedPass = -1;
+
+  LeaderCleanupTracker(FollowerIdentity who) {
+    this.who = who;
+  }
+
+  void update(FetchResponse response) {
+    leaderStart = response.logStartOffset();
+    archived = response.archived();
+  }
+
+  FetchResponse.Archived archived() {
+    return archived;
+  }
+
+  /** Returns whether the records that continue this log are only in the object store. */
+  boolean needsTrailer(LogState log) {
+    return archived.localStartOffset() > log.endOffset();
+  }
+
+  /** Returns the effect that reads the log's state at the leader's local start offset. */
+  ReplicaEffect readTrailer(long requestId) {
+    return new ReplicaEffect.ReadTrailer(
+        requestId, leaderStart, archived.localStartOffset(), archived.lastRemoteEpoch());
+  }
+
+  /**
+   * Below its cleaned high watermark, the leader may have removed tombstones and transaction
+   * markers that this log lacks. A log that ends there would keep deleted keys forever, so the
+   * follower drops it and copies the whole result of one compaction pass.
+   *
+   * @return the event that drops the log; null if the log can be continued
+   */
+  LogEvent followCompaction(LogState log, FetchResponse.Cleaned cleaned, ReplicaStep step) {
+    if (log.endOffset() >= cleaned.highWatermark()
+        || log.isHalfCopied() && copiedPass == cleaned.pass() && hasRangeOf(cleaned, log)) {
+      return null;
+    }
+    copiedPass = cleaned.pass();
+    step.add(
+        new Report(
+            !log.isEmpty(),
+            "copying the whole log from broker %s, which has compacted it up to offset %s; this log ended at %s"
+                .formatted(who.leader(), cleaned.highWatermark(), log.endOffset())));
+    return new LogRestarted(leaderStart, cleaned.highWatermark(), cleaned.tombstonesRemovedBelow());
+  }
+
+  /** A repair can raise both offsets without a new pass. */
+  private static boolean hasRangeOf(FetchResponse.Cleaned cleaned, LogState log) {
+    return log.cleaning().highWatermark() == cleaned.highWatermark()
+        && log.cleaning().range().tombstonesRemovedBelow() == cleaned.tombstonesRemovedBelow();
+  }
+
+  /**
+   * Deletes records that the leader has already deleted. They may differ from the leader's old
+   * records, which can no longer be compared. The leader's next batches may also begin before this
+   * log's end.
+   *
+   * @return the event that deletes them; null if there are none
+   */
+  LogEvent followLogStart(LogState log, long highWatermark) {
+    long start = Math.min(leaderStart, log.endOffset());
+    return start > log.startOffset()
+        ? FollowerLogRules.startAt(log, start, highWatermark, who.leaderEpoch())
+        : null;
+  }
+
+  /** Returns the event that deletes what the leader keeps only in the object store, or null. */
+  LogEvent followLocalStart(LogState log) {
+    return archived.localStartOffset() > log.localStartOffset()
+        ? new LogEvent.LocalStartAdvanced(archived.localStartOffset())
+        : null;
+  }
+}
