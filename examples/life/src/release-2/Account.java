@@ -54,7 +54,7 @@ record Account(long total, PVector<String> lines, String currency) {
               (account, it) ->
                   new Account(
                       account.total + it.cents, account.lines.plus(it.line), account.currency))
-          .withMigration(
+          .withSchemaChange(
               SchemaChange.toVersion(2)
                   .renameClass("Booked", Posted.class)
                   .renameClass("Remind", Due.class)

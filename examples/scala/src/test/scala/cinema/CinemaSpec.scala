@@ -146,7 +146,7 @@ class CinemaSpec extends AnyWordSpec with Matchers with ScalaFutures with Eventu
 
       led.future.futureValue should be > lock.token
       ran.future.futureValue should be > 0L
-      election.resign().futureValue
+      election.stop().futureValue
       job.stop().futureValue
     }
   }

@@ -19,7 +19,7 @@ final class BoxOffice {
   private static final int RETRIES = 60;
 
   private final ActorSystem<?> system;
-  private final MachineSet<Show.Seats> shows;
+  private final MachineSet<?, Show.Seats> shows;
   private final ClusterSharding sharding;
 
   BoxOffice(ActorSystem<?> system) {

@@ -1,9 +1,11 @@
 package io.tidemark.entities;
 
+import akka.annotation.ApiMayChange;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
 /** {@code EntityCalls} has not sent a call, and never will. It is safe to repeat the call. */
+@ApiMayChange
 public final class CallRefusedException extends TidemarkException {
   CallRefusedException(ErrorCode error, String entityId, String reason) {
     super(error, "A call to entity '" + entityId + "' was not sent: " + reason);

@@ -2,6 +2,7 @@ package io.tidemark.entities;
 
 import akka.actor.ActorSystem;
 import akka.actor.ClassicActorSystemProvider;
+import akka.annotation.ApiMayChange;
 import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
@@ -19,6 +20,7 @@ import java.util.function.Function;
  * them runs even if its caller has given up. This class keeps the excess with the caller, where it
  * can be refused. Create one for each type of entity, and share it. Thread-safe.
  */
+@ApiMayChange
 public final class EntityCalls {
   private static final Duration TICK = Duration.ofMillis(50);
   private static final long MIN_NANOS = 1_000_000;

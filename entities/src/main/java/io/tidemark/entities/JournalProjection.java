@@ -2,7 +2,7 @@ package io.tidemark.entities;
 
 import akka.Done;
 import akka.NotUsed;
-import akka.actor.typed.ActorSystem;
+import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.Behavior;
 import akka.cluster.typed.ClusterSingleton;
 import akka.cluster.typed.SingletonActor;
@@ -74,7 +74,7 @@ public final class JournalProjection {
    * @throws IllegalStateException if this node has started it
    */
   public static <E> JournalProjection start(
-      ActorSystem<?> system,
+      ClassicActorSystemProvider system,
       String name,
       String entityType,
       Function<EventEnvelope<E>, CompletionStage<?>> handler) {
@@ -82,16 +82,16 @@ public final class JournalProjection {
   }
 
   /**
-   * The same for a further journal; see {@link ReplicatedJournal#get(ActorSystem, String)}. With
-   * {@link JournalQueries#AFTER_MIGRATION} as the block, it skips migrated events.
+   * The same for a further journal; see {@link ReplicatedJournal#get(ClassicActorSystemProvider,
+   * String)}. With {@link JournalQueries#AFTER_MIGRATION} as the block, it skips migrated events.
    */
   public static <E> JournalProjection start(
-      ActorSystem<?> system,
-      String block,
+      ClassicActorSystemProvider system,
+      String configPath,
       String name,
       String entityType,
       Function<EventEnvelope<E>, CompletionStage<?>> handler) {
-    ReplicatedJournal journal = ReplicatedJournal.get(system, block);
+    ReplicatedJournal journal = ReplicatedJournal.get(system, configPath);
     String unique = ReaderRestarter.uniqueName(journal.stores(), name);
     if (!journal.stores().projections().add(name)) {
       // Akka would return the first singleton, so this handler would get no event.
@@ -103,12 +103,12 @@ public final class JournalProjection {
             journal.stores(),
             "projection/" + name,
             entityType,
-            JournalStores.isAfterMigration(block),
+            JournalStores.isAfterMigration(configPath),
             it -> handler.apply(it).thenApply(done -> Done.getInstance()));
     JournalProjection projection = new JournalProjection(journal, name, entityType, handling);
     Behavior<Object> running =
         ReaderRestarter.inActor(ReaderRestarter.forEver("Projection " + unique, projection::run));
-    ClusterSingleton.get(system)
+    ClusterSingleton.get(journal.stores().system())
         .init(
             SingletonActor.of(
                     ActorFailurePolicy.RESTART.supervise(running), ENTITY_TYPE + "-" + unique)

@@ -1,6 +1,7 @@
 package io.tidemark.entities;
 
 import akka.NotUsed;
+import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
 import akka.japi.Pair;
 import akka.persistence.Persistence;
@@ -95,13 +96,16 @@ public final class JournalQueries
   }
 
   /** The same as Akka's {@code PersistenceQuery} returns for {@link #IDENTIFIER}. */
-  public static JournalQueries get(ActorSystem<?> system) {
+  public static JournalQueries get(ClassicActorSystemProvider system) {
     return PersistenceQuery.get(system).getReadJournalFor(JournalQueries.class, IDENTIFIER);
   }
 
-  /** The same for a further journal; see {@link ReplicatedJournal#get(ActorSystem, String)}. */
-  public static JournalQueries get(ActorSystem<?> system, String block) {
-    return new JournalQueries(ReplicatedJournal.get(system, block).stores(), block);
+  /**
+   * The same for a further journal; see {@link ReplicatedJournal#get(ClassicActorSystemProvider,
+   * String)}.
+   */
+  public static JournalQueries get(ClassicActorSystemProvider system, String configPath) {
+    return new JournalQueries(ReplicatedJournal.get(system, configPath).stores(), configPath);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.tidemark.entities;
 
 import akka.Done;
 import akka.NotUsed;
+import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
 import akka.pattern.Patterns;
 import akka.persistence.query.typed.EventEnvelope;
@@ -93,7 +94,7 @@ public final class Outbox {
    * @throws IllegalStateException if this node has started it, and not stopped it
    */
   public static <E, K, V> Outbox start(
-      ActorSystem<?> system,
+      ClassicActorSystemProvider system,
       String name,
       String entityType,
       ProducerSettings<K, V> producer,
@@ -102,25 +103,27 @@ public final class Outbox {
   }
 
   /**
-   * The same for a further journal; see {@link ReplicatedJournal#get(ActorSystem, String)}. With
-   * {@link JournalQueries#IDENTIFIER} as the block, or another journal's, it publishes migrated
-   * events, too.
+   * The same for a further journal; see {@link ReplicatedJournal#get(ClassicActorSystemProvider,
+   * String)}. With {@link JournalQueries#IDENTIFIER} as the block, or another journal's, it
+   * publishes migrated events, too.
    */
   public static <E, K, V> Outbox start(
-      ActorSystem<?> system,
-      String block,
+      ClassicActorSystemProvider system,
+      String configPath,
       String name,
       String entityType,
       ProducerSettings<K, V> producer,
       Function<EventEnvelope<E>, List<ProducerRecord<K, V>>> messages) {
-    JournalOutboxLog log = logOf(system, block, name);
+    JournalOutboxLog log = logOf(system, configPath, name);
     var handling =
         new EventHandlerRunner<E, List<ProducerRecord<ByteBuffer, ByteBuffer>>>(
             log.stores(),
             "outbox/" + name,
             entityType,
-            !block.endsWith(".query"),
-            it -> CompletableFuture.completedFuture(checked(messages.apply(it), producer, system)));
+            !configPath.endsWith(".query"),
+            it ->
+                CompletableFuture.completedFuture(
+                    checked(messages.apply(it), producer, log.system())));
     return new Outbox(log, it -> log.read(it, handling), handling::skip).keepRunning(producer);
   }
 
@@ -138,12 +141,12 @@ public final class Outbox {
    * @throws IllegalStateException if this node has started it, and not stopped it
    * @throws IllegalArgumentException for an invalid name, or a set from {@code Machines.connect}
    */
-  @SuppressWarnings("unchecked") // An event of another class fails like any other bad event.
+  @SuppressWarnings("unchecked") // The set decodes only events of its own type.
   public static <E, K, V> Outbox start(
-      MachineSet<?> machines,
+      MachineSet<E, ?> machines,
       String name,
       ProducerSettings<K, V> producer,
-      BiFunction<String, E, List<ProducerRecord<K, V>>> messages) {
+      BiFunction<String, ? super E, List<ProducerRecord<K, V>>> messages) {
     MachineOutboxLog log = new MachineOutboxLog(StartedMachineType.of(machines), name);
     // A snapshot may replace events at once, so the holds precede this node's next commands.
     // The stream repeats them, and reports a failure.
@@ -198,20 +201,24 @@ public final class Outbox {
    * events on the disks. The stage fails with a {@link GroupException} while the outbox runs on any
    * node.
    */
-  public static CompletionStage<Done> remove(ActorSystem<?> system, String name) {
+  public static CompletionStage<Done> remove(ClassicActorSystemProvider system, String name) {
     return remove(system, JournalStores.DEFAULT_BLOCK, name);
   }
 
-  /** The same for a further journal; see {@link ReplicatedJournal#get(ActorSystem, String)}. */
-  public static CompletionStage<Done> remove(ActorSystem<?> system, String block, String name) {
-    JournalOutboxLog log = logOf(system, block, name);
+  /**
+   * The same for a further journal; see {@link ReplicatedJournal#get(ClassicActorSystemProvider,
+   * String)}.
+   */
+  public static CompletionStage<Done> remove(
+      ClassicActorSystemProvider system, String configPath, String name) {
+    JournalOutboxLog log = logOf(system, configPath, name);
     return log.stores()
         .pool()
         .deliver(remove(log).thenCompose(removed -> log.forgetType("outbox/" + name)));
   }
 
   /** The same for an outbox of machines. Until then, their topic is not compacted any further. */
-  public static CompletionStage<Done> remove(MachineSet<?> machines, String name) {
+  public static CompletionStage<Done> remove(MachineSet<?, ?> machines, String name) {
     return remove(new MachineOutboxLog(StartedMachineType.of(machines), name));
   }
 
@@ -251,8 +258,9 @@ public final class Outbox {
             });
   }
 
-  private static JournalOutboxLog logOf(ActorSystem<?> system, String block, String name) {
-    JournalStores stores = ReplicatedJournal.get(system, block).stores();
+  private static JournalOutboxLog logOf(
+      ClassicActorSystemProvider system, String configPath, String name) {
+    JournalStores stores = ReplicatedJournal.get(system, configPath).stores();
     return new JournalOutboxLog(stores, ReaderRestarter.uniqueName(stores, name));
   }
 

@@ -2,7 +2,9 @@ package io.tidemark.entities;
 
 import akka.Done;
 import akka.NotUsed;
+import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
 import akka.japi.Pair;
 import akka.persistence.query.Offset;
 import akka.stream.javadsl.Sink;
@@ -45,28 +47,29 @@ public final class ReplicatedJournal {
   private final ActorSystem<?> system;
   private final JournalStores stores;
 
-  private ReplicatedJournal(ActorSystem<?> system, String block) {
+  private ReplicatedJournal(ActorSystem<?> system, String configPath) {
     this.system = system;
-    this.stores = JournalStores.of(system, block);
+    this.stores = JournalStores.of(system, configPath);
   }
 
   /** Starts the system's node if it does not run yet. Returns at once. */
-  public static ReplicatedJournal get(ActorSystem<?> system) {
+  public static ReplicatedJournal get(ClassicActorSystemProvider system) {
     return get(system, JournalStores.DEFAULT_BLOCK);
   }
 
   /**
    * The same for a further journal.
    *
-   * @param block the path of its settings, which are a copy of {@code tidemark.entities}
+   * @param configPath the path of its settings, which are a copy of {@code tidemark.entities}
    * @throws IllegalArgumentException if the system has no such settings
    */
-  public static ReplicatedJournal get(ActorSystem<?> system, String block) {
-    if (!system.settings().config().hasPath(block)) {
+  public static ReplicatedJournal get(ClassicActorSystemProvider system, String configPath) {
+    if (!system.classicSystem().settings().config().hasPath(configPath)) {
       throw new IllegalArgumentException(
-          "The journal %s has no settings. Add %s = ${tidemark.entities}".formatted(block, block));
+          "The journal %s has no settings. Add %s = ${tidemark.entities}"
+              .formatted(configPath, configPath));
     }
-    return new ReplicatedJournal(system, block);
+    return new ReplicatedJournal(Adapter.toTyped(system.classicSystem()), configPath);
   }
 
   JournalStores stores() {

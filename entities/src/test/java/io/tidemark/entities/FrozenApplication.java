@@ -88,7 +88,7 @@ final class FrozenApplication {
   private final TidemarkAdmin admin;
   private final ProducerSettings<String, String> producing;
   private final AnyJournal journal;
-  private final MachineSet<String> texts;
+  private final MachineSet<Append, String> texts;
   private final ReplicatedMap<Values> values;
   private final ReplicatedMap<Long> tokens;
 
@@ -297,7 +297,7 @@ final class FrozenApplication {
     return kit.read(topic, Deserializer.string(), level);
   }
 
-  private static void awaitText(MachineSet<String> set, String id, String text) {
+  private static void awaitText(MachineSet<?, String> set, String id, String text) {
     await(id).atMost(LONG).until(() -> result(set.refFor(id).ask(new Read())), text::equals);
   }
 }

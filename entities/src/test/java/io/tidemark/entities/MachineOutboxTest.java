@@ -43,7 +43,7 @@ class MachineOutboxTest {
         .onEvent(Write.class, (old, write) -> write.text());
   }
 
-  private static void write(MachineSet<String> notes, String id, String... texts) {
+  private static void write(MachineSet<?, String> notes, String id, String... texts) {
     for (String text : texts) {
       result(notes.refFor(id).ask(new Write(text, "padding".repeat(500))));
     }
@@ -66,7 +66,7 @@ class MachineOutboxTest {
   @Test
   void a_failing_event_holds_up_only_its_partition_whose_events_outlast_the_cleaner() {
     var type = type("held-notes");
-    MachineSet<String> notes = Machines.get(system).init(type);
+    MachineSet<?, String> notes = Machines.get(system).init(type);
     kit.createTopic(type.name(), 1);
     Outbox outbox = publish(system, type);
     assertEquals(1, MachineCall.partitionOf("a", 2) + MachineCall.partitionOf("b", 2));
@@ -112,7 +112,7 @@ class MachineOutboxTest {
     try (TidemarkTestKit nodes =
         TidemarkTestKit.threeNodes().onStart((id, it) -> Machines.get(it).init(type)).start()) {
       nodes.createTopic("notes", 1);
-      MachineSet<String> first = Machines.get(nodes.node(1)).init(type);
+      MachineSet<?, String> first = Machines.get(nodes.node(1)).init(type);
       publish(nodes.node(1), type).stop();
       write(first, "a", "1", "2", "", "3");
       result(nodes.client().admin().compact(type.topic()));

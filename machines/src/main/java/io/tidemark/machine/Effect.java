@@ -1,5 +1,6 @@
 package io.tidemark.machine;
 
+import akka.annotation.ApiMayChange;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
 import io.tidemark.machine.internal.core.model.ExternalCallRecords;
 import io.tidemark.machine.internal.core.model.MachineCall;
@@ -142,6 +143,7 @@ public final class Effect<E, S, R> {
      * @param id 1 to 1,000 characters
      * @param <T> type of the receiver's state
      */
+    @ApiMayChange
     public <T> Builder<E, S> send(ReceiverType<T> type, String id, Command<? super T, ?> command) {
       Objects.requireNonNull(
           type,
@@ -161,6 +163,7 @@ public final class Effect<E, S, R> {
      * @param key 1 to 900 characters. It ends this machine's call with the same key, as {@link
      *     #cancelCall} does. Two calls of one effect need two keys. Timers have keys of their own
      */
+    @ApiMayChange
     public Builder<E, S> call(String key, ExternalCall<?> call) {
       Objects.requireNonNull(call, "call");
       if (actions.stream()
@@ -177,6 +180,7 @@ public final class Effect<E, S, R> {
      * Ends this machine's call with the key, if there is one. The machine never gets its result,
      * not even a parked one. But an attempt may have reached the outside, or may still reach it.
      */
+    @ApiMayChange
     public Builder<E, S> cancelCall(String key) {
       return with(new ExternalCallAction(ExternalCallRecords.checked(key), null));
     }

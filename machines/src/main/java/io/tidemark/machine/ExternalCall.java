@@ -1,5 +1,7 @@
 package io.tidemark.machine;
 
+import akka.annotation.ApiMayChange;
+
 /**
  * A machine's request to the outside, such as a payment API or an actor. It is stored like an
  * event, and {@link ExternalCalls} has its function.
@@ -9,4 +11,5 @@ package io.tidemark.machine;
  *
  * @param <R> type of the result
  */
+@ApiMayChange
 public interface ExternalCall<R> extends Request<R> {}

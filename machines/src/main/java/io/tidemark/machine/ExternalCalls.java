@@ -1,5 +1,6 @@
 package io.tidemark.machine;
 
+import akka.annotation.ApiMayChange;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
@@ -19,6 +20,7 @@ import java.util.function.Function;
  * than may run, the oldest is cancelled. A function that blocks counts as running until it returns.
  * While late ones block half of a class's places, their calls are not retried.
  */
+@ApiMayChange
 public sealed interface ExternalCalls {
   /** The default limit of running attempts, for each class of call, machine type and node. */
   int DEFAULT_MAX_RUNNING = 64;

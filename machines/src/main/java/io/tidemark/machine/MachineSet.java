@@ -2,6 +2,7 @@ package io.tidemark.machine;
 
 import akka.NotUsed;
 import akka.actor.typed.ActorSystem;
+import akka.annotation.ApiMayChange;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.core.consumer.CompactionGapHeader;
 import io.tidemark.client.internal.session.SessionClient;
@@ -25,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <S> type of the state
  */
-public final class MachineSet<S> {
+public final class MachineSet<E, S> {
   static {
-    StartedMachineType.setReader(set -> ((MachineSet<?>) set).type);
+    StartedMachineType.setReader(set -> ((MachineSet<?, ?>) set).type);
   }
 
   private final StartedMachineType type;
@@ -63,6 +64,7 @@ public final class MachineSet<S> {
   }
 
   /** Emits all IDs of a list; see {@link #list(String, String, String)}. */
+  @ApiMayChange
   public Source<String, NotUsed> list(String name) {
     return list(name, "", "");
   }
@@ -82,6 +84,7 @@ public final class MachineSet<S> {
    *     all
    * @throws IllegalArgumentException when the type has no such list, or a text could be no ID
    */
+  @ApiMayChange
   public Source<String, NotUsed> list(
       String name, @Nullable String prefix, @Nullable String afterId) {
     if (!logic.lists().containsKey(name)) {
@@ -107,20 +110,22 @@ public final class MachineSet<S> {
    *     only to a reader that is further behind than {@link MachineType#withEventRetention the
    *     retention}, and only Tidemark's own consumers and readers notice it
    */
-  public Optional<Object> eventOf(@Nullable ByteBuffer value, List<Header> headers) {
+  public Optional<E> eventOf(@Nullable ByteBuffer value, List<Header> headers) {
     String gap = CompactionGapHeader.textIn(headers);
     if (gap != null) {
       throw new MachineException(
           ErrorCode.OFFSET_OUT_OF_RANGE,
           false,
-          "This reader may have missed events of type '%s': %s. Raise withEventRetention, or accept the gap with remainingEventOf"
+          "This reader may have missed events of type '%s': %s. Raise withEventRetention, or accept the gap with eventOfIgnoringGaps"
               .formatted(logic.name(), gap));
     }
-    return remainingEventOf(value, headers);
+    return eventOfIgnoringGaps(value, headers);
   }
 
   /** Like {@link #eventOf}, for a reader that accepts gaps. */
-  public Optional<Object> remainingEventOf(@Nullable ByteBuffer value, List<Header> headers) {
-    return Optional.ofNullable(MachineRecords.eventOf(value, headers)).map(logic::decodeEvent);
+  @SuppressWarnings("unchecked") // Only classes that were registered with onEvent are decoded.
+  public Optional<E> eventOfIgnoringGaps(@Nullable ByteBuffer value, List<Header> headers) {
+    return Optional.ofNullable(MachineRecords.eventOf(value, headers))
+        .map(event -> (E) logic.decodeEvent(event));
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.machine;
 
+import akka.annotation.ApiMayChange;
 import io.tidemark.internal.controller.topic.NewPartitions;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.machine.internal.CodecContext;
@@ -29,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A class with a binding in Akka's serialization uses that serializer. All others are stored as
  * JSON. A value comes back as it was, or is refused. Code refuses data that it does not fully
- * understand, so declare each change of a class {@link #withMigration with a migration}. A handler
- * for a sealed interface gets all of its classes.
+ * understand, so declare each change of a class {@link #withSchemaChange with a migration}. A
+ * handler for a sealed interface gets all of its classes.
  *
  * @param <E> type of the events
  * @param <S> type of the state
@@ -106,6 +107,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    * @param <R> type of the result
    * @param <C> type of the command or the call
    */
+  @ApiMayChange
   public <R, C extends Request<R>> MachineType<E, S> onResult(
       Class<C> type, ResultHandler<E, S, C, R> handler) {
     return with(handlers.onResult(type, handler));
@@ -145,6 +147,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    * @param list its name, of 1 to 1,000 characters
    * @param condition may use only the state: no clock, no I/O. If it throws, the command fails
    */
+  @ApiMayChange
   public MachineType<E, S> withList(String list, Predicate<? super S> condition) {
     return with(handlers.withList(MachineCall.checked("name of a list", list), condition));
   }
@@ -207,9 +210,8 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    * Declares changes of the classes or of the empty state, and raises the {@link #withVersion
    * version} to the migration's. Declare the oldest migration first.
    */
-  public MachineType<E, S> withMigration(SchemaChange migration) {
-    return with(handlers.with(migration))
-        .withVersion(Math.max(settings.version(), migration.version));
+  public MachineType<E, S> withSchemaChange(SchemaChange change) {
+    return with(handlers.with(change)).withVersion(Math.max(settings.version(), change.version));
   }
 
   private void requireAtLeast(long least, long value, String what) {

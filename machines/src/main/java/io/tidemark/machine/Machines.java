@@ -1,8 +1,11 @@
 package io.tidemark.machine;
 
+import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
+import akka.actor.typed.javadsl.Adapter;
+import akka.annotation.ApiMayChange;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.internal.session.SessionClient;
 import io.tidemark.client.internal.transport.ClusterNodes;
@@ -61,7 +64,7 @@ public final class Machines implements Extension {
     }
   }
 
-  private record Started(MachineType<?, ?> type, ExternalCalls calls, MachineSet<?> set) {}
+  private record Started(MachineType<?, ?> type, ExternalCalls calls, MachineSet<?, ?> set) {}
 
   private final ActorSystem<?> system;
   private final @Nullable StandbyHost standbys;
@@ -92,9 +95,10 @@ public final class Machines implements Extension {
   }
 
   /** The machines of this system's node. It starts the node, as {@link Tidemark#get} does. */
-  public static Machines get(ActorSystem<?> system) {
-    Tidemark.get(system);
-    return Id.INSTANCE.apply(system);
+  public static Machines get(ClassicActorSystemProvider system) {
+    ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
+    Tidemark.get(typed);
+    return Id.INSTANCE.apply(typed);
   }
 
   /**
@@ -105,14 +109,16 @@ public final class Machines implements Extension {
    * @param bootstrap {@code host:port} of the client ports of some brokers; at least one
    * @throws IllegalArgumentException when an address or a setting is wrong
    */
-  public static Machines connect(ActorSystem<?> system, List<String> bootstrap) {
-    TidemarkClient.checkSettings(system.settings().config());
-    ClusterNodes nodes = ClusterNodes.ofClientPorts(system, bootstrap);
+  public static Machines connect(ClassicActorSystemProvider system, List<String> bootstrap) {
+    ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
+
+    TidemarkClient.checkSettings(typed.settings().config());
+    ClusterNodes nodes = ClusterNodes.ofClientPorts(typed, bootstrap);
     Map<String, SessionClient> clients = new ConcurrentHashMap<>();
     return new Machines(
-        system,
+        typed,
         null,
-        topic -> clients.computeIfAbsent(topic, it -> new SessionClient(system, nodes, it, -1)));
+        topic -> clients.computeIfAbsent(topic, it -> new SessionClient(typed, nodes, it, -1)));
   }
 
   /**
@@ -127,7 +133,7 @@ public final class Machines implements Extension {
    *     declared class or the empty state cannot be stored, or a migration does not fit its class;
    *     also for {@link MachineType#withPartitions changed partitions}
    */
-  public <S> MachineSet<S> init(MachineType<?, S> type) {
+  public <E, S> MachineSet<E, S> init(MachineType<E, S> type) {
     return init(type, ExternalCalls.none());
   }
 
@@ -138,7 +144,8 @@ public final class Machines implements Extension {
    * @throws IllegalArgumentException also when the type was started here with other functions
    */
   @SuppressWarnings("unchecked") // The set is that of this very type.
-  public synchronized <S> MachineSet<S> init(MachineType<?, S> type, ExternalCalls calls) {
+  @ApiMayChange
+  public synchronized <E, S> MachineSet<E, S> init(MachineType<E, S> type, ExternalCalls calls) {
     Objects.requireNonNull(calls, "calls");
     Started known =
         started.computeIfAbsent(type.name(), name -> new Started(type, calls, start(type, calls)));
@@ -149,10 +156,10 @@ public final class Machines implements Extension {
     }
     if (!calls.equals(ExternalCalls.none()) && !calls.equals(known.calls())) {
       throw new IllegalArgumentException(
-          "machine type '%s' was started here without these Calls; pass them only to the first init"
+          "machine type '%s' was started here without these ExternalCalls; pass them only to the first init"
               .formatted(type.name()));
     }
-    return (MachineSet<S>) known.set();
+    return (MachineSet<E, S>) known.set();
   }
 
   /**
@@ -160,11 +167,11 @@ public final class Machines implements Extension {
    *
    * @param type the type's name
    */
-  public ParkedWork parkedTimers(String type) {
+  public ParkedWork parkedWork(String type) {
     return new ParkedWork(type, clients.apply(TopicName.MACHINES + type)::call, timeout);
   }
 
-  private <S> MachineSet<S> start(MachineType<?, S> type, ExternalCalls calls) {
+  private <E, S> MachineSet<E, S> start(MachineType<E, S> type, ExternalCalls calls) {
     MachineTypeLogic<S> logic = type.logic(calls, codec);
     if (standbys == null) {
       return new MachineSet<>(system, logic, clients.apply(type.topic()), null, timeout);

@@ -1,5 +1,6 @@
 package io.tidemark.machine;
 
+import akka.annotation.ApiMayChange;
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.machine.internal.RuntimeRequestSender;
@@ -29,6 +30,9 @@ import java.util.function.IntUnaryOperator;
  * tidemark.client.api-timeout}.
  */
 public final class ParkedWork {
+  private record Item(String machineId, String key, String command, long attempts, String reason)
+      implements ParkedWorkItem {}
+
   private final String type;
   private final RuntimeRequestSender calls;
 
@@ -47,12 +51,12 @@ public final class ParkedWork {
             lists ->
                 lists.stream()
                     .flatMap(it -> ParkedWorkEntry.decode(it).stream())
-                    .map(ParkedWork::timerOf)
+                    .map(ParkedWork::itemOf)
                     .toList());
   }
 
-  private static ParkedWorkItem timerOf(ParkedWorkEntry it) {
-    return new ParkedWorkItem(it.id(), it.key(), it.command(), it.attempts(), it.reason());
+  private static ParkedWorkItem itemOf(ParkedWorkEntry it) {
+    return new Item(it.id(), it.key(), it.command(), it.attempts(), it.reason());
   }
 
   /**
@@ -63,6 +67,7 @@ public final class ParkedWork {
    * @param receiver the name of that type
    * @return their number
    */
+  @ApiMayChange
   public CompletionStage<Long> discardMessagesTo(String receiver) {
     MachineCall.checked("name of a type", receiver);
     return callEach(Operation.DISCARD_MESSAGES, receiver, 0, new ArrayList<>())

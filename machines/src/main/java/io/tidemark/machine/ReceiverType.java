@@ -1,5 +1,6 @@
 package io.tidemark.machine;
 
+import akka.annotation.ApiMayChange;
 import io.tidemark.machine.internal.CodecContext;
 import io.tidemark.machine.internal.MachineTypeLogic;
 
@@ -9,6 +10,7 @@ import io.tidemark.machine.internal.MachineTypeLogic;
  *
  * @param <S> type of the state
  */
+@ApiMayChange
 public abstract sealed class ReceiverType<S> permits MachineType {
   ReceiverType() {}
 

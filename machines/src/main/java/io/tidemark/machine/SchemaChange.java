@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Says how the classes of a machine differ from those of the version before. Immutable.
  *
  * <pre>{@code
- * type.withMigration(
+ * type.withSchemaChange(
  *     SchemaChange.toVersion(2)
  *         .renameField(Paid.class, "amount", "cents")
  *         .addField(Account.class, "points", 0L));
@@ -48,7 +48,8 @@ public final class SchemaChange {
    */
   public static SchemaChange toVersion(int version) {
     if (version < 2) {
-      throw new IllegalArgumentException("migration to version " + version + "; allowed: from 2");
+      throw new IllegalArgumentException(
+          "schema change to version " + version + "; allowed: from 2");
     }
     return new SchemaChange(version, List.of());
   }

@@ -71,9 +71,7 @@ public final class LeaderElection {
     Cancellable atShutdown =
         CoordinatedShutdown.get(locks.system)
             .addCancellableTask(
-                CoordinatedShutdown.PhaseServiceRequestsDone(),
-                "tidemark-resign",
-                election::resign);
+                CoordinatedShutdown.PhaseServiceRequestsDone(), "tidemark-resign", election::stop);
     election.resigned.thenRun(atShutdown::cancel);
     locks
         .spawner
@@ -89,7 +87,7 @@ public final class LeaderElection {
   /**
    * Leaves the election for good. Completes when the actor has stopped and the lock is released.
    */
-  public CompletionStage<Done> resign() {
+  public CompletionStage<Done> stop() {
     resigning.complete(Done.done());
     return locks.pool.deliver(resigned.copy());
   }

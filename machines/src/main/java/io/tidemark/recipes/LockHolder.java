@@ -1,9 +1,11 @@
 package io.tidemark.recipes;
 
-/**
- * The holder of a lock.
- *
- * @param address of the holder's actor system
- * @param token its fencing token
- */
-public record LockHolder(String address, long token) {}
+import akka.annotation.DoNotInherit;
+
+/** The holder of a lock. */
+@DoNotInherit
+public interface LockHolder {
+  String address();
+
+  long token();
+}

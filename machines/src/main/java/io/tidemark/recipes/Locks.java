@@ -2,11 +2,13 @@ package io.tidemark.recipes;
 
 import akka.Done;
 import akka.NotUsed;
+import akka.actor.ClassicActorSystemProvider;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
+import akka.actor.typed.javadsl.Adapter;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.ActorSpawner;
 import io.tidemark.cluster.internal.node.Node;
@@ -45,11 +47,13 @@ public final class Locks implements Extension {
         }
       };
 
+  private record Holder(String address, long token) implements LockHolder {}
+
   final ActorSystem<?> system;
   final Machines machines;
   final ActorSpawner spawner;
   final ElasticThreadPool pool;
-  private final MachineSet<LockMachine.Queue> locks;
+  private final MachineSet<?, LockMachine.Queue> locks;
   private final OpenLockClaims callers;
   private final LockWaiters waiters;
 
@@ -79,8 +83,8 @@ public final class Locks implements Extension {
   }
 
   /** The locks of a node. Call it on each node at its start, because the nodes run the locks. */
-  public static Locks get(ActorSystem<?> system) {
-    return ID.apply(system);
+  public static Locks get(ClassicActorSystemProvider system) {
+    return ID.apply(Adapter.toTyped(system.classicSystem()));
   }
 
   /**
@@ -88,8 +92,11 @@ public final class Locks implements Extension {
    *
    * @param machines from {@link Machines#connect}
    */
-  public static Locks of(ActorSystem<?> system, Machines machines) {
-    return new Locks(system, machines, CompletableFuture.completedFuture(Done.done()));
+  public static Locks of(ClassicActorSystemProvider system, Machines machines) {
+    return new Locks(
+        Adapter.toTyped(system.classicSystem()),
+        machines,
+        CompletableFuture.completedFuture(Done.done()));
   }
 
   /**
@@ -172,7 +179,7 @@ public final class Locks implements Extension {
   private static Optional<LockHolder> holderOf(LockMachine.Head head) {
     return head.token() == LockMachine.NO_TOKEN
         ? Optional.empty()
-        : Optional.of(new LockHolder(head.claim().split(" ", 2)[0], head.token()));
+        : Optional.of(new Holder(head.claim().split(" ", 2)[0], head.token()));
   }
 
   /** Each claim has a new ID. So a restarted node never takes over the lock of its last process. */

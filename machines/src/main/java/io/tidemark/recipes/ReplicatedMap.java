@@ -1,6 +1,7 @@
 package io.tidemark.recipes;
 
 import akka.NotUsed;
+import akka.annotation.ApiMayChange;
 import akka.stream.javadsl.Source;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
@@ -32,13 +33,13 @@ import java.util.concurrent.CompletionStage;
 public final class ReplicatedMap<V> {
   private static final int PARTITIONS = 3;
 
-  private final MachineSet<MapMachine.Stored> keys;
+  private final MachineSet<?, MapMachine.Stored> keys;
   private final String topic;
   private final Serializer<V> serializer;
   private final Deserializer<V> deserializer;
 
   private ReplicatedMap(
-      MachineSet<MapMachine.Stored> keys,
+      MachineSet<?, MapMachine.Stored> keys,
       String topic,
       Serializer<V> serializer,
       Deserializer<V> deserializer) {
@@ -53,11 +54,11 @@ public final class ReplicatedMap<V> {
    * each node.
    *
    * @param name the map's topic is {@code __machines.map.NAME}
-   * @param migrations the changes of the values' classes, oldest first
+   * @param changes the changes of the values' classes, oldest first
    */
   public static <V> ReplicatedMap<V> of(
-      Machines machines, String name, Class<V> values, SchemaChange... migrations) {
-    StrictJsonSerializer<V> json = StrictJsonSerializer.of(values, migrations);
+      Machines machines, String name, Class<V> values, SchemaChange... changes) {
+    StrictJsonSerializer<V> json = StrictJsonSerializer.of(values, changes);
     return of(machines, name, PARTITIONS, json, json);
   }
 
@@ -135,6 +136,7 @@ public final class ReplicatedMap<V> {
    *
    * @param prefix empty for all keys
    */
+  @ApiMayChange
   public Source<String, NotUsed> keys(String prefix) {
     return keys.list(MapMachine.KEYS, prefix, "");
   }

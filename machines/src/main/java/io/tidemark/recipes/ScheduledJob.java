@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import akka.Done;
 import akka.actor.Cancellable;
 import akka.actor.CoordinatedShutdown;
+import akka.annotation.DoNotInherit;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.machine.MachineException;
@@ -42,13 +43,15 @@ public final class ScheduledJob {
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(10);
   private static final Duration RETRY = Duration.ofSeconds(1);
 
-  /**
-   * One run of a job.
-   *
-   * @param due the same if the run is repeated, so it can be an idempotency key
-   * @param lock held for this run. A long job should stop when it is no longer held
-   */
-  public record Run(Instant due, FencedLock lock) {}
+  /** One run of a job. */
+  @DoNotInherit
+  public interface Run {
+    Instant due();
+
+    FencedLock lock();
+  }
+
+  private record DueRun(Instant due, FencedLock lock) implements Run {}
 
   private final Locks locks;
   private final String name;
@@ -78,7 +81,7 @@ public final class ScheduledJob {
     this.job = Objects.requireNonNull(job, "job");
     this.executor = locks.pool;
     this.machine = locks.machines.init(JobMachine.TYPE).refFor(name);
-    this.parked = locks.machines.parkedTimers(JobMachine.TYPE.name());
+    this.parked = locks.machines.parkedWork(JobMachine.TYPE.name());
   }
 
   /**
@@ -226,7 +229,7 @@ public final class ScheduledJob {
     Plan next = Plan.after(seen.now(), schedule, start);
     lock.isOfRun = true;
     // A run that hangs must not keep this node from later runs, once it has lost its lock.
-    return completedFuture(new Run(plan.due(), lock))
+    return completedFuture(new DueRun(plan.due(), lock))
         .thenCompose(it -> job.apply(it).thenApply(result -> Done.done()))
         .applyToEither(lock.ended(), Function.identity())
         .handle(

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Akka's lease on a lock of {@link Locks}, for cluster singletons and shards. Name it in their
  * settings: {@code use-lease = "tidemark.lease"}. Each node must call {@link Locks#get}.
  */
-public final class TidemarkLease extends Lease {
+final class TidemarkLease extends Lease {
   private final LeaseSettings settings;
   private final TimeoutSettings times;
   private final Locks locks;

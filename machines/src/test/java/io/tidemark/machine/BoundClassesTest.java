@@ -259,7 +259,7 @@ class BoundClassesTest {
   void a_conversion_inside_of_a_bound_class_is_refused() {
     MachineType<?, Folder> type =
         MachineType.of("bound", new Folder(List.of()))
-            .withMigration(
+            .withSchemaChange(
                 SchemaChange.toVersion(2).convert(Report.class, Report.class, it -> it, it -> it));
 
     assertRefused(() -> type.logic(new CodecContext(SYSTEM)), "Folder", "conversion of Report");

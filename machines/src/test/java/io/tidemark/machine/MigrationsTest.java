@@ -283,7 +283,7 @@ class MigrationsTest {
     assertRefused(() -> Release.withState(0L, two.renameField(Tier.class, "A", "B")), "constants");
     assertRefused(
         () -> Release.withState(0L, three, two.renameClass("A", Sum.class)), "oldest first");
-    assertRefused(() -> MachineType.of("a", 0L).withMigration(three).withVersion(2), "from 3");
+    assertRefused(() -> MachineType.of("a", 0L).withSchemaChange(three).withVersion(2), "from 3");
   }
 
   record Bill(@JsonValue List<Sum> sums) {

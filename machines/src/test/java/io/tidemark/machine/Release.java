@@ -21,7 +21,7 @@ record Release<S>(MachineTypeLogic<S> logic) {
   static Release<Object> withState(Object state, SchemaChange... migrations) {
     MachineType<Object, Object> type = MachineType.of("test", state);
     for (SchemaChange each : migrations) {
-      type = type.withMigration(each);
+      type = type.withSchemaChange(each);
     }
     return of(type);
   }

@@ -17,7 +17,7 @@ class ResultsTest {
   private static final MachineType<Object, Long> WALLET =
       MachineType.of("wallet", 0L)
           .onCommand(Debit.class, (sum, it, e) -> e.reply(sum))
-          .withMigration(SchemaChange.toVersion(2).renameField(Debit.class, "amount", "cents"));
+          .withSchemaChange(SchemaChange.toVersion(2).renameField(Debit.class, "amount", "cents"));
   private static final MachineType<Object, String> ORDER =
       MachineType.of("order", "").onResult(Debit.class, (order, sent, left, e) -> e.none());
 

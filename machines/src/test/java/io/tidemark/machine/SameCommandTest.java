@@ -62,7 +62,7 @@ class SameCommandTest {
         logicOf(
             MachineType.of("shop", 0L)
                 .onCommand(Withdraw.class, (state, it, effect) -> effect.reply(state))
-                .withMigration(
+                .withSchemaChange(
                     SchemaChange.toVersion(2)
                         .renameClass("Debit", Withdraw.class)
                         .renameField(Withdraw.class, "amount", "cents")

@@ -1,12 +1,18 @@
 package io.tidemark.management;
 
+import akka.Done;
+import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
 import akka.event.NoLogging;
 import akka.http.javadsl.Http;
+import akka.http.javadsl.ServerBinding;
 import akka.management.javadsl.AkkaManagement;
 import com.typesafe.config.Config;
 import io.tidemark.internal.channel.LimitingProxies;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import java.net.InetSocketAddress;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -16,7 +22,24 @@ import java.util.concurrent.CompletionStage;
 public final class TidemarkManagement {
   private static final String HTTP = "akka.management.http.";
 
-  private TidemarkManagement() {}
+  private final LimitingProxies.HttpProxy proxy;
+  private final CompletableFuture<Done> stopRequested = new CompletableFuture<>();
+  private final CompletableFuture<Done> stopped;
+
+  private TidemarkManagement(
+      ActorSystem<?> system, InetSocketAddress address, ServerBinding server) {
+    try {
+      this.proxy = LimitingProxies.forHttp(system, address, HTTP + "port", server.localAddress());
+    } catch (RuntimeException e) {
+      server.unbind();
+      throw e;
+    }
+    this.stopped =
+        stopRequested
+            .thenRunAsync(proxy::close, ApplicationDispatcher.pool(system))
+            .thenCompose(closed -> server.unbind());
+    system.getWhenTerminated().thenRun(() -> stopped.complete(Done.done()));
+  }
 
   /**
    * Call it instead of {@code AkkaManagement.start()}. It uses the same settings for host and port.
@@ -24,23 +47,29 @@ public final class TidemarkManagement {
    *
    * @return the port's number; fails with an {@link IllegalStateException} when the port is in use
    */
-  public static CompletionStage<Integer> start(ActorSystem<?> system) {
-    Config config = system.settings().config();
+  public static CompletionStage<TidemarkManagement> start(ClassicActorSystemProvider system) {
+    ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
+    Config config = typed.settings().config();
     String host = bound(config, "hostname");
     InetSocketAddress address =
         new InetSocketAddress(
-            host.isEmpty() || host.startsWith("<")
-                ? system.address().getHost().orElseThrow()
-                : host,
+            host.isEmpty() || host.startsWith("<") ? typed.address().getHost().orElseThrow() : host,
             Integer.parseInt(bound(config, "port")));
     return Http.get(system)
         .newServerAt("127.0.0.1", 0)
         // Strangers must not fill the log.
         .logTo(NoLogging.getInstance())
         .bind(AkkaManagement.get(system.classicSystem()).getRoutes())
-        .thenApply(
-            server ->
-                LimitingProxies.forHttp(system, address, HTTP + "port", server.localAddress()));
+        .thenApply(server -> new TidemarkManagement(typed, address, server));
+  }
+
+  public int port() {
+    return proxy.port();
+  }
+
+  public CompletionStage<Done> stop() {
+    stopRequested.complete(Done.done());
+    return stopped.copy();
   }
 
   private static String bound(Config config, String setting) {

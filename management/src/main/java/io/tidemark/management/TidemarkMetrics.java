@@ -1,5 +1,6 @@
 package io.tidemark.management;
 
+import akka.Done;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.Gauge;
@@ -23,7 +24,12 @@ import io.tidemark.management.internal.metrics.StorageMeters;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
 import io.tidemark.management.internal.status.ClusterHealth;
 import io.tidemark.management.internal.status.ClusterHistory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -39,6 +45,9 @@ public final class TidemarkMetrics implements MeterBinder {
   private final Node node;
   private final ClusterMonitor watch;
   private final MemoryBudget memory;
+  private final List<MeterRegistry> registries = new ArrayList<>();
+  private final List<Consumer<ClusterMonitor.Snapshot>> updates = new ArrayList<>();
+  private final Consumer<ClusterMonitor.Snapshot> listener = this::update;
 
   public TidemarkMetrics(Tidemark node) {
     this.node = Node.of(node.system());
@@ -47,20 +56,43 @@ public final class TidemarkMetrics implements MeterBinder {
   }
 
   @Override
-  public void bindTo(MeterRegistry registry) {
+  public synchronized void bindTo(MeterRegistry registry) {
+    if (registries.isEmpty()) {
+      watch.onSnapshot(listener);
+    }
+    registries.add(registry);
     bindNode(registry);
     bindCluster(registry);
     bindEvents(registry);
     bindFailovers(registry);
-    watch.onSnapshot(new ProblemMeters(registry)::update);
-    watch.onSnapshot(new LagMeters(registry)::update);
-    watch.onSnapshot(new CompactionMeters(registry)::update);
-    watch.onSnapshot(new JournalMeters(registry, node)::update);
-    watch.onSnapshot(new MachineMeters(registry)::update);
+    updates.add(new ProblemMeters(registry)::update);
+    updates.add(new LagMeters(registry)::update);
+    updates.add(new CompactionMeters(registry)::update);
+    updates.add(new JournalMeters(registry, node)::update);
+    updates.add(new MachineMeters(registry)::update);
     ResourceLimitMeters limits = new ResourceLimitMeters(registry, node, memory);
-    watch.onSnapshot(snapshot -> limits.update());
+    updates.add(snapshot -> limits.update());
     new RequestMeters(node).bindTo(registry);
     new StorageMeters(node.storage()).bindTo(registry);
+  }
+
+  public synchronized CompletionStage<Done> stop() {
+    watch.removeListener(listener);
+    updates.clear();
+    for (MeterRegistry registry : registries) {
+      registry.getMeters().stream()
+          .filter(meter -> meter.getId().getName().startsWith("tidemark."))
+          .forEach(registry::remove);
+    }
+    registries.clear();
+    return CompletableFuture.completedFuture(Done.done());
+  }
+
+  /**
+   * Synchronized, because an update that overlaps with {@link #stop} would register meters again.
+   */
+  private synchronized void update(ClusterMonitor.Snapshot snapshot) {
+    updates.forEach(update -> update.accept(snapshot));
   }
 
   private void bindNode(MeterRegistry registry) {

@@ -10,6 +10,7 @@ import akka.http.javadsl.server.Route;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.management.internal.http.DashboardRouteProvider;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.IOException;
 import java.net.Socket;
@@ -40,7 +41,7 @@ class DashboardLoginTest {
                 "akka.management.http.hostname = \"%s\", tidemark.management { %s }"
                     .formatted(host, settings))
             .withFallback(KIT.node(1).settings().config());
-    Route routes = new TidemarkDashboard(KIT.node(1)).routes(config, false);
+    Route routes = new DashboardRouteProvider(KIT.node(1)).routes(config, false);
     return DashboardClient.of(KIT.node(1), routes).port();
   }
 

@@ -2,10 +2,14 @@ package io.tidemark.management;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tidemark.cluster.Tidemark;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +23,7 @@ class ManagementPortTest {
     List<Socket> idle = new ArrayList<>();
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings("akka.management.http.port = 0").start()) {
-      int port = TidemarkManagement.start(kit.node(1)).toCompletableFuture().join();
+      int port = TidemarkManagement.start(kit.node(1)).toCompletableFuture().join().port();
       // More than Akka HTTP accepts.
       for (int i = 0; i < 1_100; i++) {
         Socket socket = connect(port);
@@ -38,6 +42,32 @@ class ManagementPortTest {
       for (Socket socket : idle) {
         socket.close();
       }
+    }
+  }
+
+  @Test
+  void stopping_closes_the_port_and_removes_the_meters_while_the_node_keeps_running()
+      throws Exception {
+    try (TidemarkTestKit kit =
+        TidemarkTestKit.singleNode().withSettings("akka.management.http.port = 0").start()) {
+      TidemarkManagement management =
+          TidemarkManagement.start(kit.node(1)).toCompletableFuture().join();
+      connect(management.port()).close();
+      Tidemark node = Tidemark.get(kit.node(1));
+      var registry = new SimpleMeterRegistry();
+      var own = registry.counter("orders");
+      TidemarkMetrics metrics = new TidemarkMetrics(node);
+      metrics.bindTo(registry);
+
+      for (int i = 0; i < 2; i++) {
+        management.stop().toCompletableFuture().join();
+        metrics.stop().toCompletableFuture().join();
+      }
+
+      assertThrows(ConnectException.class, () -> connect(management.port()));
+      assertEquals(List.of(own), registry.getMeters());
+      kit.createTopic("after-the-stop", 1);
+      assertTrue(node.isReady());
     }
   }
 

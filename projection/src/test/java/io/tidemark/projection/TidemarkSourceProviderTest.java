@@ -194,7 +194,7 @@ class TidemarkSourceProviderTest {
             .onCommand(Deposit.class, (sum, deposit, to) -> to.persist(deposit).thenReply(it -> it))
             .onEvent(Deposit.class, (sum, deposit) -> sum + deposit.cents())
             .withPartitions(1);
-    MachineSet<Long> accounts = Machines.get(TIDEMARK.node(1)).init(type);
+    MachineSet<?, Long> accounts = Machines.get(TIDEMARK.node(1)).init(type);
     accounts.refFor("ada").ask(new Deposit(5));
     await(accounts.refFor("ben").ask(new Deposit(7)));
     var bytes = Deserializer.byteBuffer();

@@ -1,5 +1,6 @@
 package io.tidemark.scaladsl
 
+import akka.annotation.ApiMayChange
 import io.tidemark.machine
 import io.tidemark.scaladsl.internal.ScalaTypes
 import java.util.concurrent.{CompletableFuture, CompletionStage}
@@ -14,12 +15,14 @@ import scala.reflect.ClassTag
  * machines.init(Order, ExternalCalls.on[Charge](payments.charge).on[Annul](payments.annul, maxRunning = 8))
  * }}}
  */
+@ApiMayChange
 final class ExternalCalls private (val asJava: machine.ExternalCalls.Chain) {
 
   /** Adds the function of a class, or of each case of a sealed trait. Its result must fit `ExternalCall[R]`. */
   def on[C]: ExternalCalls.On[C] = new ExternalCalls.On[C](asJava)
 }
 
+@ApiMayChange
 object ExternalCalls {
   val none: ExternalCalls = new ExternalCalls(machine.ExternalCalls.none())
 

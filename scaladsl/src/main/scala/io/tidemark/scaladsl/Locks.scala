@@ -32,11 +32,11 @@ final class Locks private (val asJava: recipes.Locks) {
 object Locks {
 
   /** The locks of this system's node. Call it on each node. */
-  def apply(system: ClassicActorSystemProvider): Locks = new Locks(recipes.Locks.get(typed(system)))
+  def apply(system: ClassicActorSystemProvider): Locks = new Locks(recipes.Locks.get(system))
 
   /** The same for the result of `Machines.connect`. */
   def apply(system: ClassicActorSystemProvider, machines: Machines): Locks =
-    new Locks(recipes.Locks.of(typed(system), machines.asJava))
+    new Locks(recipes.Locks.of(system, machines.asJava))
 }
 
 /** One claim to a lock. */
@@ -52,7 +52,7 @@ final class FencedLock private[scaladsl] (val asJava: recipes.FencedLock) {
 
 /** Runs an actor on the node that holds a lock. */
 final class LeaderElection private (val asJava: recipes.LeaderElection) {
-  def resign(): Future[Done] = asJava.resign().future
+  def stop(): Future[Done] = asJava.stop().future
 }
 
 object LeaderElection {

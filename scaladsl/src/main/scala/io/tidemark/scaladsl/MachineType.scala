@@ -1,5 +1,6 @@
 package io.tidemark.scaladsl
 
+import akka.annotation.ApiMayChange
 import io.tidemark.machine
 import io.tidemark.scaladsl.internal.ScalaTypes
 import scala.concurrent.duration.FiniteDuration
@@ -25,6 +26,7 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
   def onCommand[C]: OnCommand[C] = new OnCommand[C]
 
   /** Adds the handler for the results of a message or a call: `(state, request, result, effect) => ...`. */
+  @ApiMayChange
   def onResult[C]: MachineType.OnResult[E, S, C] = new MachineType.OnResult(this)
 
   /** Adds the handler of a query. Its answer must fit the type in `Query[S, R]`. */
@@ -35,6 +37,7 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
     forEachCase[T, T](_.onEvent[T](_, (state: S, event: T) => handler(state, event)))
 
   /** Declares a list of the IDs of the machines whose state meets the condition. */
+  @ApiMayChange
   def withList(name: String)(condition: S => Boolean): MachineType[E, S] =
     new MachineType(asJava.withList(name, (state: S) => condition(state)))
 
@@ -44,7 +47,7 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
   def withIdempotencyRetention(retention: FiniteDuration): MachineType[E, S] =
     new MachineType(asJava.withIdempotencyRetention(retention))
   def withVersion(version: Int): MachineType[E, S] = new MachineType(asJava.withVersion(version))
-  def withMigration(migration: SchemaChange): MachineType[E, S] = new MachineType(asJava.withMigration(migration.asJava))
+  def withSchemaChange(change: SchemaChange): MachineType[E, S] = new MachineType(asJava.withSchemaChange(change.asJava))
 
   /** A step of its own, so that the caller names only the command, and the compiler finds the reply. */
   final class OnCommand[C] private[MachineType] {

@@ -1,5 +1,6 @@
 package io.tidemark.scaladsl
 
+import akka.annotation.ApiMayChange
 import akka.NotUsed
 import akka.actor.ClassicActorSystemProvider
 import akka.stream.scaladsl.{Flow, Source}
@@ -16,21 +17,21 @@ import scala.jdk.OptionConverters._
 final class Machines private (val asJava: machine.Machines) {
 
   /** Starts a type on this node. Call it on each node at each start. */
-  def init[S](machineType: MachineType[_, S], calls: ExternalCalls = ExternalCalls.none): MachineSet[S] =
+  def init[E, S](machineType: MachineType[E, S], calls: ExternalCalls = ExternalCalls.none): MachineSet[E, S] =
     new MachineSet(asJava.init(machineType.asJava, calls.asJava))
 
   /** Lists, retries and discards the failing timers of the type with this name. */
-  def parkedTimers(machineType: String): ParkedWork = new ParkedWork(asJava.parkedTimers(machineType))
+  def parkedWork(machineType: String): ParkedWork = new ParkedWork(asJava.parkedWork(machineType))
 }
 
 object Machines {
 
   /** The machines of this system's node. It starts the node. */
-  def apply(system: ClassicActorSystemProvider): Machines = new Machines(machine.Machines.get(typed(system)))
+  def apply(system: ClassicActorSystemProvider): Machines = new Machines(machine.Machines.get(system))
 
   /** Calls machines from outside of the cluster. `bootstrap` has `host:port` of some client ports. */
   def connect(system: ClassicActorSystemProvider, bootstrap: Iterable[String]): Machines =
-    new Machines(machine.Machines.connect(typed(system), bootstrap.toList.asJava))
+    new Machines(machine.Machines.connect(system, bootstrap.toList.asJava))
 }
 
 /** The timers of one type whose commands have failed. `retry` and `discard` return false without such a timer. */
@@ -40,23 +41,25 @@ final class ParkedWork private[scaladsl] (val asJava: machine.ParkedWork) {
   def discard(machineId: String, key: String): Future[Boolean] = asJava.discard(machineId, key).futureOf(_.booleanValue)
 
   /** Removes the pending messages and results to a type that does not exist, and returns their number. */
+  @ApiMayChange
   def discardMessagesTo(receiver: String): Future[Long] = asJava.discardMessagesTo(receiver).futureOf(_.longValue)
 }
 
 /** All machines of one type. */
-final class MachineSet[S] private[scaladsl] (val asJava: machine.MachineSet[S]) {
+final class MachineSet[E, S] private[scaladsl] (val asJava: machine.MachineSet[E, S]) {
   def refFor(id: String): MachineRef[S] = new MachineRef(asJava.refFor(id))
 
   /** The sorted IDs in a list that begin with `prefix` and follow `afterId`. It is no snapshot. */
+  @ApiMayChange
   def list(name: String, prefix: String = "", afterId: String = ""): Source[String, NotUsed] =
     asJava.list(name, prefix, afterId).asScala
 
   /** The event in a record of the type's topic. Throws `MachineException` if the reader may have missed events. */
-  def eventOf(record: ConsumerRecord[_, ByteBuffer]): Option[Any] = asJava.eventOf(record.value, record.headers).toScala
+  def eventOf(record: ConsumerRecord[_, ByteBuffer]): Option[E] = asJava.eventOf(record.value, record.headers).toScala
 
   /** Like `eventOf`, for a reader that accepts gaps. */
-  def remainingEventOf(record: ConsumerRecord[_, ByteBuffer]): Option[Any] =
-    asJava.remainingEventOf(record.value, record.headers).toScala
+  def eventOfIgnoringGaps(record: ConsumerRecord[_, ByteBuffer]): Option[E] =
+    asJava.eventOfIgnoringGaps(record.value, record.headers).toScala
 }
 
 /** One machine, wherever it runs. Its futures fail with `MachineException`. */

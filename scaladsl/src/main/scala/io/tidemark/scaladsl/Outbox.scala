@@ -17,10 +17,10 @@ final class Outbox private (val asJava: entities.Outbox) {
 object Outbox {
 
   /** Call it on each node, right after `init`. `records` gets a machine's ID and one event. */
-  def start[E, K, V](machines: MachineSet[_], name: String, producer: ProducerSettings[K, V])(
+  def start[E, K, V](machines: MachineSet[E, _], name: String, producer: ProducerSettings[K, V])(
       records: (String, E) => Seq[ProducerRecord[K, V]]): Outbox =
     new Outbox(entities.Outbox.start[E, K, V](machines.asJava, name, producer, (id: String, event: E) => records(id, event).asJava))
 
   /** Forgets an outbox that no node runs any more, so that it holds back no events. */
-  def remove(machines: MachineSet[_], name: String): Future[Done] = entities.Outbox.remove(machines.asJava, name).done
+  def remove(machines: MachineSet[_, _], name: String): Future[Done] = entities.Outbox.remove(machines.asJava, name).done
 }

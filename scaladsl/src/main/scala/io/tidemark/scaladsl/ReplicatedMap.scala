@@ -1,5 +1,6 @@
 package io.tidemark.scaladsl
 
+import akka.annotation.ApiMayChange
 import akka.NotUsed
 import akka.stream.scaladsl.Source
 import io.tidemark.recipes
@@ -23,14 +24,15 @@ final class ReplicatedMap[V] private (val asJava: recipes.ReplicatedMap[V]) {
   def watch(key: String): Source[Option[Versioned[V]], NotUsed] = asJava.watch(key).asScala.map(_.toScala)
 
   /** The sorted keys that begin with `prefix`. It is no snapshot. */
+  @ApiMayChange
   def keys(prefix: String = ""): Source[String, NotUsed] = asJava.keys(prefix).asScala
 }
 
 object ReplicatedMap {
 
   /** Starts a map with values in JSON. Call it on each node. */
-  def apply[V: ClassTag](machines: Machines, name: String, migrations: SchemaChange*): ReplicatedMap[V] =
-    new ReplicatedMap(recipes.ReplicatedMap.of(machines.asJava, name, plainClass[V], migrations.map(_.asJava): _*))
+  def apply[V: ClassTag](machines: Machines, name: String, changes: SchemaChange*): ReplicatedMap[V] =
+    new ReplicatedMap(recipes.ReplicatedMap.of(machines.asJava, name, plainClass[V], changes.map(_.asJava): _*))
 
   def apply[V](
       machines: Machines,

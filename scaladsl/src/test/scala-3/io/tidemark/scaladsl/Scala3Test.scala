@@ -56,7 +56,7 @@ class Scala3Test:
   @Test def two_constants_are_different_values(): Unit = assertFalse(StructuralEquality.same(Step.Opened, Step.Closed))
 
   @Test def a_constant_can_be_renamed(): Unit =
-    val renamed = logicOf(tills.withMigration(SchemaChange.toVersion(2).renameField[Step]("Shut", "Closed")))
+    val renamed = logicOf(tills.withSchemaChange(SchemaChange.toVersion(2).renameField[Step]("Shut", "Closed")))
     val stored = renamed.snapshot(till)
 
     assertEquals(till, renamed.restore(stored))

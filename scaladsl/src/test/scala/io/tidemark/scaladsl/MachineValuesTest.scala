@@ -117,12 +117,12 @@ class MachineValuesTest {
       .renameField[Wallet]("amount", "cents")
       .removeField[Wallet, Option[String]]("note", None)
     val one = logicOf(typeOf(Account(0, None)))
-    val two = logicOf(typeOf(Wallet(0)).withMigration(renamed.addField[Wallet]("points", None)))
+    val two = logicOf(typeOf(Wallet(0)).withSchemaChange(renamed.addField[Wallet]("points", None)))
     val stored = one.snapshot(Account(5, Some("a")))
 
     assertEquals(Wallet(5), two.restore(stored))
     assertEquals(Account(5, None), one.restore(two.snapshot(Wallet(5))))
     assertThrows(classOf[UnreadablePayloadException], () => { one.restore(two.snapshot(Wallet(5, Some(1)))); () })
-    assertThrows(classOf[UnreadablePayloadException], () => { logicOf(typeOf(Wallet(0)).withMigration(renamed)).restore(stored); () })
+    assertThrows(classOf[UnreadablePayloadException], () => { logicOf(typeOf(Wallet(0)).withSchemaChange(renamed)).restore(stored); () })
   }
 }

@@ -40,7 +40,7 @@ class MessagesAndCallsTest {
   private def await[T](future: Future[T]): T = Await.result(future, 1.minute)
 
   @Test def results_keep_their_scala_types(): Unit = {
-    val kit = MachineTestKit.of(Wallet).withCalls(Bank)
+    val kit = MachineTestKit.of(Wallet).withExternalCalls(Bank)
 
     assertEquals(Done, kit.ask(Wallet, "ann", Give("bob", "good")))
     kit.tell(Wallet, "eve", Give("bob", "stolen"))
@@ -53,7 +53,7 @@ class MessagesAndCallsTest {
   @Test def the_kit_simulates_scala_types(): Unit =
     MachineTestKit
       .of(Wallet)
-      .withCalls(Bank)
+      .withExternalCalls(Bank)
       .withSeeds(3)
       .withRule("each gift has its bonus", kit => kit.state(Wallet, "bob") == 100 * kit.state(Wallet, "ann"))
       .simulate((kit, _) => kit.tell(Wallet, "ann", Give("bob", "good")))

@@ -2,7 +2,8 @@ package io.tidemark.testkit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import akka.actor.typed.ActorSystem;
+import akka.actor.ClassicActorSystemProvider;
+import akka.actor.typed.javadsl.Adapter;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
@@ -104,8 +105,9 @@ public final class MachineSamples {
    * @param system has these bindings; it needs no cluster
    */
   public static void check(
-      ActorSystem<?> system, MachineType<?, ?> type, Path file, Object... calls) {
-    new MachineSamples(type, new CodecContext(system)).run(file, calls);
+      ClassicActorSystemProvider system, MachineType<?, ?> type, Path file, Object... calls) {
+    new MachineSamples(type, new CodecContext(Adapter.toTyped(system.classicSystem())))
+        .run(file, calls);
   }
 
   private void run(Path file, Object[] calls) {
@@ -182,7 +184,7 @@ public final class MachineSamples {
         state = logic.restore(sample);
         if (!logic.wasEmpty(sample)) {
           throw new IllegalArgumentException(
-              "the empty state has changed; declare Migration.changeEmptyState");
+              "the empty state has changed; declare SchemaChange.changeEmptyState");
         }
         yield state;
       }

@@ -1,6 +1,7 @@
 package io.tidemark.testkit;
 
-import akka.actor.typed.ActorSystem;
+import akka.actor.ClassicActorSystemProvider;
+import akka.actor.typed.javadsl.Adapter;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.Query;
 import io.tidemark.testkit.internal.simulation.MachineSimulationRunner;
@@ -118,8 +119,8 @@ public final class MachineSimulation<S> {
    *
    * @param system has these bindings; it needs no cluster
    */
-  public MachineSimulation<S> withSerializers(ActorSystem<?> system) {
-    return with(spec.withSystem(Objects.requireNonNull(system, "system")));
+  public MachineSimulation<S> withSerializers(ClassicActorSystemProvider system) {
+    return with(spec.withSystem(Adapter.toTyped(system.classicSystem())));
   }
 
   /**

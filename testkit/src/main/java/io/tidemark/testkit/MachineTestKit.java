@@ -1,6 +1,9 @@
 package io.tidemark.testkit;
 
+import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
+import akka.annotation.ApiMayChange;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.MachineType;
@@ -84,7 +87,8 @@ public final class MachineTestKit {
    * The kit does not wait for other threads, so return a completed stage, or let the test complete
    * it.
    */
-  public MachineTestKit withCalls(ExternalCalls stubs) {
+  @ApiMayChange
+  public MachineTestKit withExternalCalls(ExternalCalls stubs) {
     calls = Objects.requireNonNull(stubs, "stubs");
     return this;
   }
@@ -105,9 +109,9 @@ public final class MachineTestKit {
    * @param system has these bindings; it needs no cluster
    * @throws IllegalStateException when the machines run already
    */
-  public MachineTestKit withSerializers(ActorSystem<?> system) {
+  public MachineTestKit withSerializers(ClassicActorSystemProvider system) {
     requireUnused("call withSerializers first");
-    serializers = Objects.requireNonNull(system, "system");
+    serializers = Adapter.toTyped(system.classicSystem());
     return this;
   }
 
@@ -183,6 +187,7 @@ public final class MachineTestKit {
   }
 
   /** The sorted IDs in a list that the type has declared. */
+  @ApiMayChange
   public List<String> list(MachineType<?, ?> type, String name) {
     return running().machines(type).list(name);
   }
@@ -204,7 +209,7 @@ public final class MachineTestKit {
         "Machine types " + types.stream().map(MachineType::name).toList(),
         simulations,
         (time, seed) -> {
-          MachineTestKit kit = new MachineTestKit(types).withCalls(calls);
+          MachineTestKit kit = new MachineTestKit(types).withExternalCalls(calls);
           kit.rules.addAll(rules);
           kit.started = factory.apply(time, () -> kit.calls);
           scenario.accept(kit, time.random);
@@ -276,7 +281,7 @@ public final class MachineTestKit {
       Function<Random, ? extends Command<? super S, ?>> commands,
       BiPredicate<S, S> invariant,
       int seeds,
-      ActorSystem<?> system) {
+      ClassicActorSystemProvider system) {
     MachineTestKit.<S>simulation(type, commands)
         .withInvariant(invariant)
         .withSeeds(seeds)

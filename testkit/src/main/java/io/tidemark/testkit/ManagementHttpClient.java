@@ -18,6 +18,9 @@ record ManagementHttpClient(int port) {
   private static final int TIMEOUT_MILLIS = 10_000;
   private static final ObjectMapper JSON = new ObjectMapper();
 
+  private record Status(boolean healthy, String summary, Map<String, String> problems)
+      implements ClusterStatus {}
+
   boolean isReady() {
     try {
       get("/ready");
@@ -37,11 +40,12 @@ record ManagementHttpClient(int port) {
             it.required("text").asText(),
             (one, next) -> one + " " + next);
       }
-      return new ClusterStatus(
-          status.required("healthy").asBoolean(), status.required("summary").asText(), problems);
+      return new Status(
+          status.required("healthy").asBoolean(),
+          status.required("summary").asText(),
+          Map.copyOf(problems));
     } catch (IOException e) {
-      return new ClusterStatus(
-          false, "The node gives no status", Map.of("NO_STATUS", e.toString()));
+      return new Status(false, "The node gives no status", Map.of("NO_STATUS", e.toString()));
     }
   }
 

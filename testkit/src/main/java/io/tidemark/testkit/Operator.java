@@ -1,5 +1,6 @@
 package io.tidemark.testkit;
 
+import akka.annotation.ApiMayChange;
 import com.typesafe.config.ConfigUtil;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.testkit.internal.nodes.ApplicationLaunchSpec;
@@ -16,6 +17,7 @@ import java.util.stream.Stream;
  * Does to {@link TidemarkProcesses} what an operator does to a deployment. Each method returns when
  * the nodes that it has started are ready. Each wait fails after three minutes.
  */
+@ApiMayChange
 public final class Operator {
   private final TidemarkProcesses cluster;
 
@@ -110,7 +112,7 @@ public final class Operator {
    * Starts a second cluster of one node, which rehearses a restore from this store. It has the
    * current release and the same settings. Close it yourself.
    */
-  public TidemarkProcesses startStagingCopy(String url) {
+  public TidemarkProcesses startRestoreDrill(String url) {
     TestNodeSettings settings = restoring(url).plus("tidemark.restore.rehearsal = on");
     return new TidemarkProcesses(1, cluster.nodes().application, settings).start();
   }

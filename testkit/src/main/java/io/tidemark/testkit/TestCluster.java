@@ -108,8 +108,8 @@ public abstract class TestCluster
 
   /**
    * {@code host:port} of each node's client port, for {@link TidemarkClient#connect}. They stay the
-   * same after a restart. {@link #cut} and {@link #isolate} do not affect the test's connections to
-   * them.
+   * same after a restart. {@link #disconnect} and {@link #isolate} do not affect the test's
+   * connections to them.
    */
   public abstract List<String> addresses();
 
@@ -135,7 +135,7 @@ public abstract class TestCluster
    * @throws IllegalStateException if this is a {@link TidemarkTestKit} that was created without
    *     {@link TidemarkTestKit#withNetworkFaults}
    */
-  public abstract void cut(int one, int other);
+  public abstract void disconnect(int one, int other);
 
   /**
    * Cuts a node off from all the others, until {@link #heal}.

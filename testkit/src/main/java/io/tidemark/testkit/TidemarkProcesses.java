@@ -332,7 +332,7 @@ public final class TidemarkProcesses extends TestCluster {
 
   /** Holds back all bytes between two nodes, as TCP does while packets are lost. */
   @Override
-  public void cut(int one, int other) {
+  public void disconnect(int one, int other) {
     checkPair(one, other);
     nodes().cut(one, other);
     awaitFaults();

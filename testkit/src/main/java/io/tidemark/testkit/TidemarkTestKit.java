@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * starts again.
  *
  * <p>By default, the nodes exchange records over Tidemark's data connections, as they do in
- * production. A test that calls {@link #cut} or {@link #isolate} must create the test kit with
- * {@link #withNetworkFaults}, which uses a different transport.
+ * production. A test that calls {@link #disconnect} or {@link #isolate} must create the test kit
+ * with {@link #withNetworkFaults}, which uses a different transport.
  */
 public final class TidemarkTestKit extends TestCluster {
   private final TestNodeSettings settings;
@@ -73,7 +73,7 @@ public final class TidemarkTestKit extends TestCluster {
   }
 
   /**
-   * Returns a test kit that supports {@link #cut} and {@link #isolate}.
+   * Returns a test kit that supports {@link #disconnect} and {@link #isolate}.
    *
    * <p>To drop messages, the test kit enables Artery's test mode, and that mode disables Tidemark's
    * data connections. All records then travel through Artery, which is slower and which production
@@ -211,7 +211,7 @@ public final class TidemarkTestKit extends TestCluster {
    * @throws IllegalStateException if the test kit was created without {@link #withNetworkFaults}
    */
   @Override
-  public void cut(int one, int other) {
+  public void disconnect(int one, int other) {
     checkPair(one, other);
     nodesForNetworkFault("cut the link between nodes " + one + " and " + other).cut(one, other);
   }
@@ -247,8 +247,8 @@ public final class TidemarkTestKit extends TestCluster {
   }
 
   /**
-   * Restores all links that {@link #cut} and {@link #isolate} have broken. If there are none, it
-   * does nothing, so cleanup code may call it even without {@link #withNetworkFaults}.
+   * Restores all links that {@link #disconnect} and {@link #isolate} have broken. If there are
+   * none, it does nothing, so cleanup code may call it even without {@link #withNetworkFaults}.
    */
   @Override
   public void heal() {

@@ -206,7 +206,9 @@ class ClaimsTest {
 
     assertEquals(live.token(), await(first).orElseThrow().token());
     assertFalse(await(overlaps));
-    assertEquals(Optional.of(new LockHolder("gone", token)), await(second));
+    LockHolder former = await(second).orElseThrow();
+    assertEquals("gone", former.address());
+    assertEquals(token, former.token());
     assertEquals(Optional.empty(), await(locks.forceRelease("dead")));
     assertTrue(hold("dead").token() > token);
   }
@@ -226,6 +228,6 @@ class ClaimsTest {
 
     assertTrue(terms.tryAcquire(2, 90, SECONDS));
     assertTrue(BackgroundFailures.get(NODES.node(1)).current().toString().contains("no database"));
-    await(election.resign());
+    await(election.stop());
   }
 }

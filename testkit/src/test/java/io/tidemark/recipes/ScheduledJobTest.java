@@ -130,7 +130,7 @@ class ScheduledJobTest {
               }
               return completedFuture(nextRun.complete(run.due()));
             });
-    ParkedWork parked = Machines.get(TIDEMARK.node(1)).parkedTimers("tidemark.jobs");
+    ParkedWork parked = Machines.get(TIDEMARK.node(1)).parkedWork("tidemark.jobs");
 
     Awaitility.await()
         .atMost(Duration.ofMinutes(1))

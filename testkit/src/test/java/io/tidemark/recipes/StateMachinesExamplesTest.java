@@ -143,9 +143,9 @@ class StateMachinesExamplesTest {
   @Test
   void a_consumer_reads_only_the_events() throws Exception {
     TidemarkClient tidemark = Tidemark.get(system).client();
-    MachineSet<Station> stations = Machines.get(system).init(STATION);
+    MachineSet<Event, Station> stations = Machines.get(system).init(STATION);
 
-    Source<Object, Consumer.Control> events =
+    Source<Event, Consumer.Control> events =
         Consumer.plainSource(
                 ConsumerSettings.create(
                     tidemark, Deserializer.byteBuffer(), Deserializer.byteBuffer()),
@@ -214,9 +214,9 @@ class StateMachinesExamplesTest {
     FencedLock withdrawn = locks.acquire("report", Duration.ofHours(1));
     FencedLock third = locks.acquire("report", Duration.ofHours(1));
     assertEquals(Optional.empty(), await(locks.tryAcquire("report", Duration.ofHours(1))));
-    assertEquals(
-        Optional.of(new LockHolder(system.address().toString(), second.token())),
-        await(locks.holder("report")));
+    LockHolder holder = await(locks.holder("report")).orElseThrow();
+    assertEquals(system.address().toString(), holder.address());
+    assertEquals(second.token(), holder.token());
     assertTrue(second.isHeld() && second.token() > await(tokenSeen) && !third.isHeld());
     await(withdrawn.release());
     assertThrows(ExecutionException.class, () -> await(withdrawn.granted()));
@@ -245,7 +245,7 @@ class StateMachinesExamplesTest {
             run -> writeReport(run.lock().token()));
     await(tokenSeen);
 
-    await(election.resign());
+    await(election.stop());
     await(job.stop());
     assertEquals(Optional.empty(), await(locks.holder("importer")));
   }

@@ -150,7 +150,7 @@ class ApplicationCodeTest {
 
     Awaitility.await()
         .atMost(60, SECONDS)
-        .until(() -> await(machines.parkedTimers("faulty").list()).size() == 3);
+        .until(() -> await(machines.parkedWork("faulty").list()).size() == 3);
     assertEquals(0, await(machine.ask(new Run(Fault.NONE))));
   }
 
@@ -161,7 +161,7 @@ class ApplicationCodeTest {
 
     assertCallbackMayBlock(() -> machine.ask(new Run(Fault.NONE)));
     assertCallbackMayBlock(() -> machine.askLocal(new Read(Fault.NONE)));
-    assertCallbackMayBlock(machines.parkedTimers("faulty")::list);
+    assertCallbackMayBlock(machines.parkedWork("faulty")::list);
     assertCallbackMayBlock(() -> locks.tryAcquire("a", day));
     assertCallbackMayBlock(() -> locks.acquire("b", day).release());
     assertCallbackMayBlock(() -> locks.forceRelease("c"));

@@ -81,7 +81,7 @@ public final class Bank {
                         state.cents() + it.cents(),
                         state.timers() + (it.isTimer() ? 1 : 0),
                         state.points() + it.points()))
-            .withMigration(second(Pay.class, Repeat.class, Paid.class, Account.class));
+            .withSchemaChange(second(Pay.class, Repeat.class, Paid.class, Account.class));
   }
 
   /** Renames the state, and a field of the command. */
@@ -117,8 +117,8 @@ public final class Bank {
                         state.cents() + it.cents(),
                         state.timers() + (it.isTimer() ? 1 : 0),
                         state.bonus() + it.points()))
-            .withMigration(second(Pay.class, Repeat.class, Two.Paid.class, Wallet.class))
-            .withMigration(
+            .withSchemaChange(second(Pay.class, Repeat.class, Two.Paid.class, Wallet.class))
+            .withSchemaChange(
                 SchemaChange.toVersion(3)
                     .renameClass("Account", Wallet.class)
                     .renameField(Wallet.class, "points", "bonus")

@@ -72,7 +72,7 @@ class ChangeExamplesTest {
                   new Wallet(state.cents() + it.amount().longValueExact(), state.points()))
           .withPartitions(1);
 
-  private static final MachineType<Paid, Wallet> WALLET = UNDECLARED.withMigration(SECOND);
+  private static final MachineType<Paid, Wallet> WALLET = UNDECLARED.withSchemaChange(SECOND);
 
   private static MachineType<First.Paid, First.Account> first(long empty, int factor) {
     return MachineType.<First.Paid, First.Account>of("wallet", new First.Account(empty, ""))
@@ -120,7 +120,7 @@ class ChangeExamplesTest {
   @Tag("long")
   void balances_survive_undeclared_changes_the_migration_and_a_roll_back() {
     try (TidemarkTestKit node = TidemarkTestKit.singleNode().start()) {
-      MachineSet<?> all = Machines.get(node.node(1)).init(FIRST);
+      MachineSet<?, ?> all = Machines.get(node.node(1)).init(FIRST);
       pay(all, "busy", 100, 60);
       pay(all, "quiet", 6_000, 1);
       pay(all, "emptied", 0, 1);
@@ -146,25 +146,25 @@ class ChangeExamplesTest {
     }
   }
 
-  private static MachineSet<?> deploy(TidemarkTestKit node, MachineType<?, ?> type) {
+  private static MachineSet<?, ?> deploy(TidemarkTestKit node, MachineType<?, ?> type) {
     await(node.client().admin().compact(type.topic()));
     node.kill(1);
     node.restart(1);
     return Machines.get(node.node(1)).init(type);
   }
 
-  private static void pay(MachineSet<?> all, String id, int amount, int times) {
+  private static void pay(MachineSet<?, ?> all, String id, int amount, int times) {
     Stream.generate(() -> all.refFor(id).ask(new Pay(amount)))
         .limit(times)
         .toList()
         .forEach(InProcessNodes::await);
   }
 
-  private static List<Long> balances(MachineSet<?> all, String... ids) {
+  private static List<Long> balances(MachineSet<?, ?> all, String... ids) {
     return Stream.of(ids).map(it -> await(all.refFor(it).ask(new Balance()))).toList();
   }
 
-  private static void assertRefused(MachineSet<?> all, String id, String remedy) {
+  private static void assertRefused(MachineSet<?, ?> all, String id, String remedy) {
     for (CompletionStage<?> call :
         List.of(all.refFor(id).ask(new Pay(1)), all.refFor(id).ask(new Balance()))) {
       String outcome = await(call.handle((reply, failure) -> reply + " " + failure));

@@ -75,7 +75,7 @@ class FatalTimerTest {
       await()
           .atMost(ConditionPoller.TIMEOUT)
           .until(() -> InProcessNodes.await(bell.ask(new Get())) == 1);
-      ParkedWork parked = machines.parkedTimers("bell");
+      ParkedWork parked = machines.parkedWork("bell");
       assertEquals("fatal", InProcessNodes.await(parked.list()).get(0).key());
       assertTrue(InProcessNodes.await(parked.discard("door", "fatal")));
       assertTrue(InProcessNodes.await(parked.list()).isEmpty());

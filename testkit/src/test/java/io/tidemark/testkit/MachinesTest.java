@@ -109,11 +109,11 @@ class MachinesTest {
     }
   }
 
-  private static <S> MachineSet<S> on(int node, MachineType<?, S> type) {
+  private static <S> MachineSet<?, S> on(int node, MachineType<?, S> type) {
     return Machines.get(TIDEMARK.node(node)).init(type);
   }
 
-  private static <S> MachineSet<S> everywhere(MachineType<?, S> type) {
+  private static <S> MachineSet<?, S> everywhere(MachineType<?, S> type) {
     on(2, type);
     on(3, type);
     return on(1, type);
@@ -169,7 +169,7 @@ class MachinesTest {
         TidemarkTestKit.threeNodes()
             .onStart((id, it) -> Machines.get(it).init(deployed.get()))
             .start()) {
-      MachineSet<Long> set = Machines.connect(nodes.system(), nodes.addresses()).init(type);
+      MachineSet<?, Long> set = Machines.connect(nodes.system(), nodes.addresses()).init(type);
       await(
           Source.from(ids).mapAsync(100, it -> set.refFor(it).ask(new Add(1))).run(nodes.system()));
       assertEquals(
@@ -321,7 +321,7 @@ class MachinesTest {
   void idle_machines_leave_the_heap_and_come_back_from_the_log() {
     int count = Integer.getInteger("tidemark.machines.count", 300);
     MachineType<Added, Long> many = counter("many").withMaxInMemory(Math.max(10, count / 100));
-    MachineSet<Long> set = everywhere(many);
+    MachineSet<?, Long> set = everywhere(many);
 
     for (long round = 1; round <= 2; round++) {
       long expected = round;
@@ -366,7 +366,7 @@ class MachinesTest {
   @Tag("long")
   void only_the_node_that_has_started_a_type_leads_it() {
     MachineType<Added, Long> type = counter("lonely").withPartitions(3);
-    MachineSet<Long> set = on(2, type);
+    MachineSet<?, Long> set = on(2, type);
 
     for (int id = 0; id < 12; id++) {
       assertEquals(1, await(set.refFor("m" + id).ask(new Add(1))));

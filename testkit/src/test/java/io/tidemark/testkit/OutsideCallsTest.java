@@ -56,7 +56,7 @@ class OutsideCallsTest {
   private final CompletableFuture<Long> bank = new CompletableFuture<>();
   private final List<Integer> chargingNodes = new CopyOnWriteArrayList<>();
 
-  private MachineSet<Long> start(int node) {
+  private MachineSet<?, Long> start(int node) {
     ExternalCalls calls =
         ExternalCalls.on(Charge.class, LIMIT, it -> completedFuture(charge(node)))
             .on(Mail.class, it -> completedFuture(1L));
@@ -68,7 +68,7 @@ class OutsideCallsTest {
     return bank.join();
   }
 
-  private static void awaitAll(MachineSet<Long> orders, long sum) {
+  private static void awaitAll(MachineSet<?, Long> orders, long sum) {
     Awaitility.await()
         .atMost(Duration.ofMinutes(1))
         .untilAsserted(
@@ -77,7 +77,7 @@ class OutsideCallsTest {
 
   @Test
   void a_blocking_function_keeps_its_nodes_limit_and_each_result_counts_once_after_a_kill() {
-    List<MachineSet<Long>> nodes = List.of(start(1), start(2), start(3));
+    List<MachineSet<?, Long>> nodes = List.of(start(1), start(2), start(3));
     IDS.forEach(id -> await(nodes.get(0).refFor(id).ask(new Place())));
     awaitAll(nodes.get(0), 1);
     Awaitility.await()

@@ -141,7 +141,7 @@ class PlantedBugsTest {
             .onEvent(
                 Did.class, (s, it) -> new Second.Purse(s.cents() + factor * it.n(), s.points()))
             .onEvent(Awarded.class, (s, it) -> new Second.Purse(s.cents(), s.points() + 1))
-            .withMigration(migration);
+            .withSchemaChange(migration);
     return MachineTestKit.simulation(
             type, random -> random.nextInt(5) == 0 ? new Award() : new Do(1))
         .withOlderRelease(of(new First.Purse(0), (s, n) -> new First.Purse(s.amount() + n)));

@@ -95,7 +95,7 @@ class RandomValuesTest {
       node.kill(1);
       node.restart(1);
 
-      MachineSet<Object> machines = Machines.get(node.node(1)).init(type);
+      MachineSet<?, Object> machines = Machines.get(node.node(1)).init(type);
       expected.forEach(
           (id, text) ->
               assertEquals(text, describe(await(machines.refFor(id).ask(get))), seed + ": " + id));

@@ -34,13 +34,13 @@ class RollingReleasesTest {
           .withArguments(id -> List.of(RELEASE.toString()))
           .withJvmOptions("-Xmx256m", "-XX:+UseSerialGC");
 
-  private final MachineSet<One.Account> one = connect(One.TYPE);
-  private final MachineSet<Two.Account> two = connect(Two.TYPE);
-  private final MachineSet<Three.Wallet> three = connect(Three.TYPE);
+  private final MachineSet<?, One.Account> one = connect(One.TYPE);
+  private final MachineSet<?, Two.Account> two = connect(Two.TYPE);
+  private final MachineSet<?, Three.Wallet> three = connect(Three.TYPE);
   private final AtomicLong payments = new AtomicLong();
   private final AtomicBoolean isOver = new AtomicBoolean();
 
-  private static <S> MachineSet<S> connect(MachineType<?, S> type) {
+  private static <S> MachineSet<?, S> connect(MachineType<?, S> type) {
     return Machines.connect(NODES.system(), NODES.addresses()).init(type);
   }
 

@@ -115,7 +115,7 @@ class SeveralMachinesTest {
 
   @Test
   void a_failing_call_stays_pending_until_time_passes() {
-    kit.withCalls(
+    kit.withExternalCalls(
         ExternalCalls.on(
             Loan.class,
             it -> ++attempts < 4 ? failedFuture(new IOException("down")) : completedFuture(7)));
@@ -130,7 +130,7 @@ class SeveralMachinesTest {
   @Test
   void the_test_completes_more_calls_than_may_run_at_once() {
     CompletableFuture<Integer> answer = new CompletableFuture<>();
-    kit.withCalls(ExternalCalls.on(Loan.class, 2, it -> answer));
+    kit.withExternalCalls(ExternalCalls.on(Loan.class, 2, it -> answer));
     IntStream.range(0, 10).forEach(it -> kit.tell(ACCOUNT, "a" + it, new Borrow()));
     assertFalse(kit.settle());
 
@@ -142,11 +142,11 @@ class SeveralMachinesTest {
 
   @Test
   void stubs_can_be_replaced_after_a_long_outage() {
-    kit.withCalls(ExternalCalls.on(Loan.class, 2, it -> new CompletableFuture<>()));
+    kit.withExternalCalls(ExternalCalls.on(Loan.class, 2, it -> new CompletableFuture<>()));
     IntStream.range(0, 5).forEach(it -> kit.tell(ACCOUNT, "a" + it, new Borrow()));
     kit.advance(Duration.ofDays(30));
 
-    kit.withCalls(ExternalCalls.on(Loan.class, it -> completedFuture(7)))
+    kit.withExternalCalls(ExternalCalls.on(Loan.class, it -> completedFuture(7)))
         .advance(Duration.ofMinutes(2));
 
     assertEquals(5, kit.states(ACCOUNT).size());
@@ -180,7 +180,7 @@ class SeveralMachinesTest {
 
   @Test
   void each_message_and_result_counts_once_under_faults_and_beside_a_periodic_timer() {
-    kit.withCalls(ExternalCalls.on(Loan.class, it -> completedFuture(7)))
+    kit.withExternalCalls(ExternalCalls.on(Loan.class, it -> completedFuture(7)))
         .withRule("sum", it -> it.states(ACCOUNT).values().stream().mapToInt(n -> n).sum() == 70)
         .withRule("notes", it -> it.state(DIARY, "all").length() == 10)
         .withSeeds(Integer.getInteger("tidemark.kit.runs", 10))
@@ -200,7 +200,7 @@ class SeveralMachinesTest {
 
   @Test
   void a_stub_that_is_not_idempotent_is_found_and_the_seed_repeats_the_same_steps() {
-    kit.withCalls(ExternalCalls.on(Loan.class, it -> completedFuture(++attempts)))
+    kit.withExternalCalls(ExternalCalls.on(Loan.class, it -> completedFuture(++attempts)))
         .withRule("once", it -> attempts == 1);
     Executable test =
         () ->
@@ -279,7 +279,7 @@ class SeveralMachinesTest {
 
   @Test
   void a_call_that_never_ends_fails_a_simulation() {
-    kit.withCalls(ExternalCalls.on(Loan.class, it -> new CompletableFuture<>()));
+    kit.withExternalCalls(ExternalCalls.on(Loan.class, it -> new CompletableFuture<>()));
 
     failureOf(
         () -> kit.simulate((run, random) -> run.tell(ACCOUNT, "ada", new Borrow())), "never ends");

@@ -132,7 +132,7 @@ class SingleNodeTest {
     assertEquals(
         "node 2; there are [1]",
         assertThrows(IllegalArgumentException.class, () -> TIDEMARK.kill(2)).getMessage());
-    assertThrows(IllegalArgumentException.class, () -> TIDEMARK.cut(1, 1));
+    assertThrows(IllegalArgumentException.class, () -> TIDEMARK.disconnect(1, 1));
   }
 
   @Test

@@ -71,7 +71,8 @@ class TestingExampleTest {
 
   @Test
   void by_default_cut_and_isolate_are_refused_and_heal_is_harmless() {
-    String cut = assertThrows(IllegalStateException.class, () -> TIDEMARK.cut(1, 2)).getMessage();
+    String cut =
+        assertThrows(IllegalStateException.class, () -> TIDEMARK.disconnect(1, 2)).getMessage();
     String isolate =
         assertThrows(IllegalStateException.class, () -> TIDEMARK.isolate(3)).getMessage();
 

@@ -84,7 +84,7 @@ class ThreeNodesTest {
       String group = groupCoordinatedByOtherThan(deposed);
       List<Integer> others =
           IntStream.rangeClosed(1, 3).filter(id -> id != deposed).boxed().toList();
-      others.forEach(other -> TIDEMARK.cut(deposed, other));
+      others.forEach(other -> TIDEMARK.disconnect(deposed, other));
       TIDEMARK.awaitOtherLeader("deposed", 0, deposed);
       InProcessNodes.await(numbers.write(10));
       assertEquals(20, GroupRun.of(TIDEMARK, group, "deposed", 20).size());

@@ -55,20 +55,20 @@ class TransfersTest {
         .onEvent(Counted.class, (n, it) -> n + 1);
   }
 
-  private static MachineSet<Long> everywhere(MachineType<?, Long> type) {
+  private static MachineSet<?, Long> everywhere(MachineType<?, Long> type) {
     Machines.get(TIDEMARK.node(2)).init(type);
     Machines.get(TIDEMARK.node(3)).init(type);
     return Machines.get(TIDEMARK.node(1)).init(type);
   }
 
   private static List<CompletionStage<Boolean>> pay(
-      MachineSet<Long> payers, int each, String note) {
+      MachineSet<?, Long> payers, int each, String note) {
     return IntStream.range(0, MACHINES * each)
         .mapToObj(i -> payers.refFor("from" + i % MACHINES).ask(new Pay("to" + i % MACHINES, note)))
         .toList();
   }
 
-  private static void awaitResults(MachineSet<Long> payers, long each) {
+  private static void awaitResults(MachineSet<?, Long> payers, long each) {
     for (int i = 0; i < MACHINES; i++) {
       var payer = payers.refFor("from" + i);
       Awaitility.await()
@@ -79,9 +79,9 @@ class TransfersTest {
 
   @Test
   void large_messages_reach_a_type_that_starts_later_and_a_kill_repeats_none() {
-    MachineSet<Long> payers = everywhere(PAYER);
+    MachineSet<?, Long> payers = everywhere(PAYER);
     pay(payers, 1, "x".repeat(300_000)).forEach(InProcessNodes::await);
-    MachineSet<Long> payees = everywhere(PAYEE);
+    MachineSet<?, Long> payees = everywhere(PAYEE);
     awaitResults(payers, 1);
 
     await(pay(payers, EACH, "").get(0));

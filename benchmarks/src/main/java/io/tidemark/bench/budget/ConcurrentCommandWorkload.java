@@ -43,7 +43,7 @@ final class ConcurrentCommandWorkload implements BudgetWorkload {
 
   @Override
   public void prepare(ProcessCluster cluster) throws Exception {
-    MachineSet<Long> set = SequentialCommandWorkload.connect(cluster);
+    MachineSet<?, Long> set = SequentialCommandWorkload.connect(cluster);
     counters = IntStream.range(0, COUNTERS).mapToObj(it -> set.refFor("key-" + it)).toList();
     await(counters.get(0).ask(new SequentialCommandWorkload.Add(1)));
   }

@@ -55,7 +55,7 @@ public final class SequentialCommandWorkload implements BudgetWorkload {
     counter = connect(cluster).refFor("counter");
   }
 
-  static MachineSet<Long> connect(ProcessCluster cluster) throws Exception {
+  static MachineSet<?, Long> connect(ProcessCluster cluster) throws Exception {
     cluster.awaitInSync("topic ready", COUNTER.topic());
     return Machines.connect(cluster.system(), cluster.nodes().clientAddresses()).init(COUNTER);
   }

@@ -55,7 +55,7 @@ public final class LargeStateMachinesExtension extends AbstractExtensionId<Exten
                   effect.persist(new BenchMachinesExtension.Added(1)).thenReply(after -> after));
 
   static List<MachineRef<Long>> counters(Machines machines, int count) {
-    MachineSet<Long> set = machines.init(COUNTERS);
+    MachineSet<?, Long> set = machines.init(COUNTERS);
     return IntStream.range(0, count).mapToObj(it -> set.refFor("user-" + it)).toList();
   }
 

@@ -76,7 +76,7 @@ public final class BenchMachinesExtension
   public Started createExtension(ExtendedActorSystem classic) {
     ActorSystem<?> system = Adapter.toTyped(classic);
     int partitions = Integer.getInteger(PARTITIONS, 3);
-    MachineSet<Long> counters = Machines.get(system).init(counters(partitions));
+    MachineSet<?, Long> counters = Machines.get(system).init(counters(partitions));
     Integer port = Integer.getInteger(CALLERS_PORT);
     if (port != null) {
       RemoteCallers.serve(port, new ShopService(Machines.get(system), counters, partitions));

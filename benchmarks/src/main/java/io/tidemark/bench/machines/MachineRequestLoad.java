@@ -67,7 +67,7 @@ final class MachineRequestLoad {
 
   MachineRequestLoad(Machines machines, Plan plan) {
     this.plan = plan;
-    MachineSet<Long> set = machines.init(BenchMachinesExtension.counters(plan.partitions()));
+    MachineSet<?, Long> set = machines.init(BenchMachinesExtension.counters(plan.partitions()));
     counters = keys.stream().map(set::refFor).toList();
     map = BenchMachinesExtension.map(machines, plan.partitions());
     window = new Semaphore(plan.inFlight());

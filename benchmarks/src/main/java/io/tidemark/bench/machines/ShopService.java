@@ -27,12 +27,12 @@ public final class ShopService implements Callers.Service {
   private final List<MachineRef<Long>> counters;
   private final List<MachineRef<Customer>> customers;
 
-  public ShopService(Machines machines, MachineSet<Long> counters, int partitions) {
+  public ShopService(Machines machines, MachineSet<?, Long> counters, int partitions) {
     this.counters = refs(counters, Callers.COUNTERS);
     this.customers = refs(machines.init(customers(partitions)), Callers.CUSTOMERS);
   }
 
-  private static <S> List<MachineRef<S>> refs(MachineSet<S> set, int count) {
+  private static <S> List<MachineRef<S>> refs(MachineSet<?, S> set, int count) {
     return IntStream.range(0, count).mapToObj(it -> set.refFor("key-" + it)).toList();
   }
 

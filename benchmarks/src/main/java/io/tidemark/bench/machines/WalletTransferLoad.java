@@ -56,7 +56,7 @@ public final class WalletTransferLoad {
     }
   }
 
-  private final MachineSet<Wallet> wallets;
+  private final MachineSet<?, Wallet> wallets;
   private final Mode mode;
   private final Observer observer;
   private final Consumer<String> failures;

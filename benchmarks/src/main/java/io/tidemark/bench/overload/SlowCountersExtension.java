@@ -114,7 +114,7 @@ public final class SlowCountersExtension extends AbstractExtensionId<Extension> 
   }
 
   public static Target machines(ProcessCluster cluster) {
-    MachineSet<Long> all =
+    MachineSet<?, Long> all =
         Machines.connect(cluster.system(), cluster.nodes().clientAddresses()).init(TYPE);
     return (counter, timeout) -> all.refFor("c" + counter).withTimeout(timeout).ask(new Add(1));
   }

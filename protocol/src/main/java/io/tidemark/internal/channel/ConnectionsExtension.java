@@ -126,8 +126,17 @@ public final class ConnectionsExtension implements Extension {
 
   PortListener listen(
       String name, InetSocketAddress address, String setting, PortListener.Protocol protocol) {
+    return listen(name, address, setting, protocol, greeter);
+  }
+
+  PortListener listen(
+      String name,
+      InetSocketAddress address,
+      String setting,
+      PortListener.Protocol protocol,
+      SelectorLoop loop) {
     try {
-      return new PortListener(name, address, greeter, protocol, maximum(config));
+      return new PortListener(name, address, loop, protocol, maximum(config));
     } catch (IOException e) {
       throw new IllegalStateException(
           "cannot listen on %s:%s: %s; stop what uses it, or set another %s"

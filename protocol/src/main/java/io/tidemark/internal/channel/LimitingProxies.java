@@ -9,6 +9,7 @@ import akka.remote.RemoteActorRefProvider;
 import akka.remote.artery.ArteryTransport;
 import io.tidemark.internal.channel.handshake.MutualTls;
 import io.tidemark.internal.channel.socket.PortListener;
+import io.tidemark.internal.channel.socket.SelectorLoop;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 
@@ -19,6 +20,15 @@ import java.nio.ByteBuffer;
 public final class LimitingProxies {
   /** Browsers send cookies, so a request cannot keep to the limit of a greeting. */
   private static final int MAX_HEADER_BYTES = 16 << 10;
+
+  /** An open HTTP port. It has its own selector threads, so ending them closes all its sockets. */
+  public record HttpProxy(int port, SelectorLoop accepting, SelectorLoop forwarding) {
+    /** Blocks until the port and its connections are closed. */
+    public void close() {
+      accepting.close();
+      forwarding.close();
+    }
+  }
 
   private LimitingProxies() {}
 
@@ -75,13 +85,13 @@ public final class LimitingProxies {
    * replace an old one.
    *
    * @param setting the name of the port's setting, for errors
-   * @return the port's number
    */
-  public static int forHttp(
+  public static HttpProxy forHttp(
       ActorSystem<?> system, InetSocketAddress address, String setting, InetSocketAddress server) {
     ConnectionsExtension connections = ConnectionsExtension.get(system);
-    var http =
-        new ProxyConnection.Server(server, () -> null, connections.newLoop("tidemark-http-proxy"));
+    SelectorLoop accepting = connections.newLoop("tidemark-http-accept");
+    SelectorLoop forwarding = connections.newLoop("tidemark-http-proxy");
+    var http = new ProxyConnection.Server(server, () -> null, forwarding);
     PortListener listener =
         connections.listen(
             "HTTP",
@@ -90,9 +100,10 @@ public final class LimitingProxies {
             new PortListener.Protocol(
                 peer -> null,
                 (caller, authenticated) ->
-                    new ProxyConnection(caller, http, LimitingProxies::hasHeaders)));
+                    new ProxyConnection(caller, http, LimitingProxies::hasHeaders)),
+            accepting);
     listener.accept((caller, name) -> {});
-    return listener.number();
+    return new HttpProxy(listener.number(), accepting, forwarding);
   }
 
   @SuppressWarnings("ByteBufferBackingArray") // The buffer was allocated with its own array.

@@ -86,7 +86,7 @@ class BackupCommandsTest {
                     .formatted(url, !allowsChanges))
             .start();
     started.add(node);
-    return new Site(node, await(TidemarkManagement.start(node.node(1))));
+    return new Site(node, await(TidemarkManagement.start(node.node(1))).port());
   }
 
   @AfterEach
@@ -158,7 +158,7 @@ class BackupCommandsTest {
     }
     node.restart(1);
     node.awaitReady(1);
-    Site site = new Site(node, await(TidemarkManagement.start(node.node(1))));
+    Site site = new Site(node, await(TidemarkManagement.start(node.node(1))).port());
 
     Polling.untilContains(() -> site.execute("status").output(), "--accept-loss");
     site.run(0, "restore --accept-loss", "  partition 0 of topic 'orders'");

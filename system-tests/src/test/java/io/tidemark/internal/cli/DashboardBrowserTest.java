@@ -73,7 +73,7 @@ class DashboardBrowserTest {
     nodes.createTopic(OrdersTopic.NAME, 6, Map.of("retention-time", "7 d"));
     OrdersTopic.fill(nodes.client());
     nodes.createTopic("prices", 1, Map.of("cleanup-policy", "compact"));
-    MachineSet<Integer> shows =
+    MachineSet<?, Integer> shows =
         Machines.connect(nodes.system(), nodes.addresses()).init(ShopNode.SHOW);
     for (String show : List.of("hamlet", "macbeth", "othello")) {
       await(shows.refFor(show).ask(new ShopNode.Hold(7)));

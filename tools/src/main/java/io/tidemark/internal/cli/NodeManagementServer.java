@@ -40,7 +40,7 @@ public final class NodeManagementServer implements ManagementRouteProvider {
   }
 
   static void open(ActorSystem<?> system) {
-    int port = TidemarkManagement.start(system).toCompletableFuture().join();
+    int port = TidemarkManagement.start(system).toCompletableFuture().join().port();
     System.out.printf(
         "Dashboard: http://%s:%s/tidemark/%n", system.address().getHost().orElseThrow(), port);
   }

@@ -74,8 +74,8 @@ class MachineTopicsTest {
     TIDEMARK.restart(1);
   }
 
-  private static MachineSet<Long> addAndCompact(MachineType<Added, Long> type) {
-    MachineSet<Long> set = machines().init(type);
+  private static MachineSet<?, Long> addAndCompact(MachineType<Added, Long> type) {
+    MachineSet<?, Long> set = machines().init(type);
     IntStream.range(0, 1_000)
         .mapToObj(it -> set.refFor("m").ask(new Add()))
         .toList()
@@ -101,7 +101,7 @@ class MachineTopicsTest {
   }
 
   private static long events(
-      MachineSet<Long> set, List<ConsumerRecord<ByteBuffer, ByteBuffer>> records) {
+      MachineSet<?, Long> set, List<ConsumerRecord<ByteBuffer, ByteBuffer>> records) {
     return records.stream().flatMap(it -> set.eventOf(it.value(), it.headers()).stream()).count();
   }
 
@@ -155,7 +155,7 @@ class MachineTopicsTest {
     var newer = addAndCompact(older.withEventRetention(week).withIdempotencyRetention(week));
     long reply = join(newer.refFor("m").ask(new Add(), "key"));
     restart();
-    MachineSet<Long> set = addAndCompact(older);
+    MachineSet<?, Long> set = addAndCompact(older);
 
     read(older.topic()).forEach(it -> assertEquals(2_002, events(set, it)));
     assertEquals(reply, join(set.refFor("m").ask(new Add(), "key")));
@@ -164,7 +164,7 @@ class MachineTopicsTest {
   @Test
   void a_reader_learns_of_compacted_events() {
     var type = counter("compacted");
-    MachineSet<Long> set = addAndCompact(type);
+    MachineSet<?, Long> set = addAndCompact(type);
     await()
         .atMost(Duration.ofMinutes(1))
         .until(
@@ -179,7 +179,7 @@ class MachineTopicsTest {
           assertThrows(MachineException.class, () -> events(set, records)).error());
       assertTrue(
           records.stream()
-                  .flatMap(it -> set.remainingEventOf(it.value(), it.headers()).stream())
+                  .flatMap(it -> set.eventOfIgnoringGaps(it.value(), it.headers()).stream())
                   .count()
               < 1_000);
     }

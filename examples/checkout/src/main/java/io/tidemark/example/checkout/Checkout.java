@@ -11,12 +11,15 @@ import io.tidemark.serialization.Serializer;
 import java.util.List;
 
 /** Each node starts the three types, and an outbox that publishes the ended orders. */
-record Checkout(MachineSet<Order> orders, MachineSet<Integer> stock, MachineSet<Long> wallets) {
+record Checkout(
+    MachineSet<Order.Event, Order> orders,
+    MachineSet<Stock.Moved, Integer> stock,
+    MachineSet<Wallet.Booked, Long> wallets) {
   static final String ENDED = "orders-ended";
 
   static Checkout start(ActorSystem<?> system, Payments payments) {
     Machines machines = Machines.get(system);
-    MachineSet<Order> orders = machines.init(Order.TYPE, payments.calls());
+    MachineSet<Order.Event, Order> orders = machines.init(Order.TYPE, payments.calls());
     var client = Tidemark.get(system).client();
     var texts = ProducerSettings.create(client, Serializer.string(), Serializer.string());
     Outbox.start(orders, "ended", texts, Checkout::records);

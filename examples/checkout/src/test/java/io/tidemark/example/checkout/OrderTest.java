@@ -31,7 +31,7 @@ class OrderTest {
   @Test
   void the_deadline_refunds_an_order_whose_charge_has_no_answer() {
     var kit = MachineTestKit.of(Order.TYPE, Stock.TYPE, Wallet.TYPE);
-    kit.withCalls(new Payments().calls());
+    kit.withExternalCalls(new Payments().calls());
     kit.ask(Stock.TYPE, "tea", new Stock.Supply(5));
     kit.ask(Wallet.TYPE, "ada", new Wallet.Credit(100));
 
@@ -92,7 +92,7 @@ class OrderTest {
         .simulate(
             (kit, random) -> {
               Payments payments = new Payments();
-              kit.withCalls(stubs.apply(payments));
+              kit.withExternalCalls(stubs.apply(payments));
               kit.ask(Stock.TYPE, "tea", new Stock.Supply(5));
               kit.ask(Wallet.TYPE, "ada", new Wallet.Credit(100));
               for (int i = 0; i < 8; i++) {

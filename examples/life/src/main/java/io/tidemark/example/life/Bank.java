@@ -50,7 +50,7 @@ public final class Bank {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  private final MachineSet<Account> accounts;
+  private final MachineSet<?, Account> accounts;
   private final Locks locks;
   private final ClusterSharding sharding;
   private final EntityCalls calls;

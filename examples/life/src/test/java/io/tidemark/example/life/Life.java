@@ -115,7 +115,7 @@ final class Life implements AutoCloseable {
    */
   private void stagingCopy() throws Exception {
     long earliest = backUp();
-    try (TidemarkProcesses copy = operator.startStagingCopy(store)) {
+    try (TidemarkProcesses copy = operator.startRestoreDrill(store)) {
       Client tester = new Client(copy);
       ledger.checkOneInstant(tester.readBooks(), earliest);
       Operator.of(copy).awaitStatus(1, it -> it.problems().containsKey("RESTORE_UNFINISHED"));

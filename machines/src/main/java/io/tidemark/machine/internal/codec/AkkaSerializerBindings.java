@@ -127,7 +127,7 @@ public final class AkkaSerializerBindings {
         || parts[2].contains("[L")
         || classesIn(manifest).anyMatch(it -> !isNameOf(type, it, changes))) {
       throw new CodecException(
-          "the manifest '%.200s' names another class; declare a former name with Migration.renameClass",
+          "the manifest '%.200s' names another class; declare a former name with SchemaChange.renameClass",
           parts[2]);
     }
     if (accepted.size() < MAX_ACCEPTED) {

@@ -60,7 +60,7 @@ public final class StateCodec {
     Object state = values.decode(stored);
     if (kindOf(state) != kind) {
       throw new UnreadablePayloadException(
-          "%1$s cannot read a state of the former class %2$.100s; run the release that wrote it, or make the state a record, and declare Migration.renameClass(\"%2$.100s\", ...) and convert for it"
+          "%1$s cannot read a state of the former class %2$.100s; run the release that wrote it, or make the state a record, and declare SchemaChange.renameClass(\"%2$.100s\", ...) and convert for it"
               .formatted(owner, stored.type().replaceFirst("[@#].*", "")));
     }
     return state;

@@ -315,7 +315,7 @@ public final class ValueCodec {
       }
     }
     throw new CodecException(
-        "this code has no migration to version %.10s, which has the fields %.300s; run the release that wrote it",
+        "this code has no schema change to version %.10s, which has the fields %.300s; run the release that wrote it",
         suffix.substring(1), fieldsOf(ScalarFormat.bytesOf(bytes)));
   }
 

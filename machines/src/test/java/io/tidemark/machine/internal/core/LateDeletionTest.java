@@ -84,7 +84,7 @@ class LateDeletionTest {
 
   @Test
   void a_release_that_has_changed_the_empty_state_erases_the_events_of_an_empty_machine() {
-    deploy(counter(7, 0).withMigration(SchemaChange.toVersion(2).changeEmptyState(0L)), 1, -1);
+    deploy(counter(7, 0).withSchemaChange(SchemaChange.toVersion(2).changeEmptyState(0L)), 1, -1);
     assertEquals(0, storedEvents());
     assertEquals(7, partition.host.parts.store.find("m").state());
     assertEquals(1, partition.host.parts.timers.size(), "a timer will remove the machine's ID");
@@ -97,7 +97,7 @@ class LateDeletionTest {
 
   @Test
   void the_release_after_a_new_empty_state_removes_the_ids_that_were_kept() {
-    var changed = counter(7, 0).withMigration(SchemaChange.toVersion(2).changeEmptyState(0L));
+    var changed = counter(7, 0).withSchemaChange(SchemaChange.toVersion(2).changeEmptyState(0L));
     deploy(changed, 1, -1);
     partition.settleAfter(Duration.ofDays(1));
     assertEquals(0, partition.host.status().parked());
@@ -130,7 +130,7 @@ class LateDeletionTest {
 
   @Test
   void large_machines_are_erased_also_while_their_snapshots_are_written() {
-    texts.lead(text("new").withMigration(SchemaChange.toVersion(2).changeEmptyState("")));
+    texts.lead(text("new").withSchemaChange(SchemaChange.toVersion(2).changeEmptyState("")));
     putAll("first", "secret" + LARGE, "new");
     texts.settle();
 
@@ -165,7 +165,7 @@ class LateDeletionTest {
    */
   @Test
   void a_second_deletion_abandons_the_snapshot_that_was_started_for_the_first() {
-    var type = text("new").withMigration(SchemaChange.toVersion(2).changeEmptyState(""));
+    var type = text("new").withSchemaChange(SchemaChange.toVersion(2).changeEmptyState(""));
     texts.lead(type);
     putAll("first", "new", "secret" + LARGE);
     texts.lead(type);

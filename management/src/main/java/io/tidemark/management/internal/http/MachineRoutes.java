@@ -72,7 +72,7 @@ final class MachineRoutes {
 
   private static ParkedWork parked(ApiRequest request, Operation operation, ActorSystem<?> system) {
     requireType(request, operation, request.text("type"));
-    return Machines.get(system).parkedTimers(request.text("type"));
+    return Machines.get(system).parkedWork(request.text("type"));
   }
 
   static CompletionStage<?> removeType(ApiRequest request) {

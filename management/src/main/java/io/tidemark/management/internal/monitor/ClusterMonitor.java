@@ -123,6 +123,11 @@ public final class ClusterMonitor implements Extension {
     listeners.add(listener);
   }
 
+  /** Removes a listener, which may still receive a snapshot that is being delivered. */
+  public void removeListener(Consumer<Snapshot> listener) {
+    listeners.remove(listener);
+  }
+
   /** How often this has happened while this node was the active controller. */
   public long count(ClusterHistory.Kind kind) {
     return counts.getOrDefault(kind, 0L);

@@ -62,7 +62,7 @@ record CheckedMachineLogic<S>(
     return stubs == null
         ? new CallLimit(request.type(), 1)
         : checks.guarded(
-            () -> "Finding a stub for " + request.type() + " in withCalls",
+            () -> "Finding a stub for " + request.type() + " in withExternalCalls",
             () -> stubs.limitOf(checks.release, request));
   }
 

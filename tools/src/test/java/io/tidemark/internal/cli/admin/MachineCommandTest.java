@@ -69,7 +69,7 @@ class MachineCommandTest {
     return stage.toCompletableFuture().join();
   }
 
-  private MachineSet<Long> deploy(MachineType<Charged, Long> release) {
+  private MachineSet<?, Long> deploy(MachineType<Charged, Long> release) {
     TIDEMARK.kill(1);
     TIDEMARK.restart(1);
     var node = TIDEMARK.node(1);
@@ -82,7 +82,7 @@ class MachineCommandTest {
   }
 
   private void awaitParked(int count) {
-    var parked = Machines.get(TIDEMARK.node(1)).parkedTimers("billing");
+    var parked = Machines.get(TIDEMARK.node(1)).parkedWork("billing");
     await().atMost(Duration.ofMinutes(1)).until(() -> join(parked.list()).size() == count);
   }
 
@@ -107,7 +107,7 @@ class MachineCommandTest {
 
   @Test
   void timers_outlast_a_bug_and_older_code_unless_an_operator_discards_them() {
-    MachineSet<Long> faulty = deploy(newer(true));
+    MachineSet<?, Long> faulty = deploy(newer(true));
     List<String> kept = List.of("ann", "ben", "cem & co", "@pom.xml");
     kept.forEach(id -> join(faulty.refFor(id).ask(new Plan(0))));
     join(faulty.refFor(GONE).ask(new Plan(0)));
@@ -134,7 +134,7 @@ class MachineCommandTest {
     run(Main.USAGE, "ann", "--discard-messages-to", "removed");
     assertTrue(run(0, "--discard-messages-to", "removed").contains("Discarded 0 messages"));
 
-    MachineSet<Long> fixed = deploy(newer(false));
+    MachineSet<?, Long> fixed = deploy(newer(false));
     for (String id : kept) {
       await().atMost(Duration.ofMinutes(1)).until(() -> join(fixed.refFor(id).ask(new Get())) == 1);
     }

@@ -251,7 +251,7 @@ final class ContainerFormat implements JsonFormat {
         || container.order() == ContainerType.Order.SORTED
             && !ContainerType.hasOrder(value, elements)) {
       throw new CodecException(
-          "a %s would drop or reorder the stored elements; declare a changed type or order with Migration.convert",
+          "a %s would drop or reorder the stored elements; declare a changed type or order with SchemaChange.convert",
           container.type().getSimpleName());
     }
     return value;

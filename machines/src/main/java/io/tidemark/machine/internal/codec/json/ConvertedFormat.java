@@ -53,7 +53,7 @@ public record ConvertedFormat(
   }
 
   private Object up(Object old) {
-    return Objects.requireNonNull(change.up().apply(old), "Migration.convert has returned null");
+    return Objects.requireNonNull(change.up().apply(old), "SchemaChange.convert has returned null");
   }
 
   private Object down(Object value) {

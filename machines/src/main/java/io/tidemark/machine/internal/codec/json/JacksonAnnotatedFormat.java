@@ -100,7 +100,7 @@ record JacksonAnnotatedFormat(JavaType type) implements JsonFormat {
     balance.values().removeIf(it -> it == 0);
     if (!balance.isEmpty()) {
       throw new CodecException(
-          "%s differs from its stored form in %.200s; declare that with Migration.convert",
+          "%s differs from its stored form in %.200s; declare that with SchemaChange.convert",
           type.getRawClass().getSimpleName(), balance.keySet());
     }
     return value;

@@ -161,7 +161,7 @@ public final class JsonFormatResolver {
         name -> {
           if (!byName.containsKey(name)) {
             throw new CodecException(
-                "%s has no constant '%.100s'; run the release that wrote it, or declare Migration.renameField",
+                "%s has no constant '%.100s'; run the release that wrote it, or declare SchemaChange.renameField",
                 type.getSimpleName(), name);
           }
           return byName.get(name);

@@ -132,7 +132,7 @@ public final class ObjectFormat implements JsonFormat {
     int at = find(name);
     if (at < 0) {
       throw CodecException.inField(
-          type, name, "a migration names it, but the class does not have it in that version");
+          type, name, "a schema change names it, but the class does not have it in that version");
     }
     return at;
   }
@@ -261,7 +261,7 @@ public final class ObjectFormat implements JsonFormat {
         throw CodecException.inField(
             type,
             in.currentName(),
-            "this code does not know it; run the release that wrote it, or declare Migration.renameField or removeField");
+            "this code does not know it; run the release that wrote it, or declare SchemaChange.renameField or removeField");
       }
       seen[at] = true;
       in.nextToken();
@@ -270,7 +270,7 @@ public final class ObjectFormat implements JsonFormat {
     for (int i = 0; i < seen.length; i++) {
       if (!seen[i]) {
         throw CodecException.inField(
-            type, stored.get(i).name(), "it was not stored; declare Migration.addField");
+            type, stored.get(i).name(), "it was not stored; declare SchemaChange.addField");
       }
     }
   }

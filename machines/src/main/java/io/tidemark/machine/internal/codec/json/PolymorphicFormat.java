@@ -117,7 +117,7 @@ public final class PolymorphicFormat implements JsonFormat {
           if (name.equals(simple(each.getSimpleName()))
               || known.name().equals(simple(type.getSimpleName()))) {
             throw new CodecException(
-                "code without the migration would mix up %s and %s; give a renamed class a new name",
+                "code without the schema change would mix up %s and %s; give a renamed class a new name",
                 each.getName(), type.getName());
           }
         });
@@ -147,7 +147,7 @@ public final class PolymorphicFormat implements JsonFormat {
     Case found = find(name);
     if (found == null) {
       throw new CodecException(
-          "this code has no handler or class for '%.200s'; run the release that wrote it, or declare Migration.renameClass",
+          "this code has no handler or class for '%.200s'; run the release that wrote it, or declare SchemaChange.renameClass",
           name);
     }
     return found;

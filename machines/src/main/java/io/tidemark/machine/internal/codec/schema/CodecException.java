@@ -26,7 +26,7 @@ public final class CodecException extends IllegalArgumentException {
 
   public static CodecException changedType(String stored, Class<?> declared) {
     return new CodecException(
-        "the stored '%.40s' is no %s; declare a changed type with Migration.convert",
+        "the stored '%.40s' is no %s; declare a changed type with SchemaChange.convert",
         stored, declared.getSimpleName());
   }
 

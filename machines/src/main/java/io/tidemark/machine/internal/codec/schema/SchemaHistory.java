@@ -18,7 +18,7 @@ public record SchemaHistory(List<SchemaChangeStep> all) {
     for (SchemaChangeStep change : more) {
       if (change.version() < version()) {
         throw new CodecException(
-            "the migration to version %s follows that to %s; declare the oldest first",
+            "the schema change to version %s follows that to %s; declare the oldest first",
             change.version(), version());
       }
       if (change instanceof SchemaChangeStep.Converted it

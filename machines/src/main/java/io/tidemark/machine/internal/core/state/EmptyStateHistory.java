@@ -75,7 +75,7 @@ public final class EmptyStateHistory<S> {
                 isOwn,
                 isOwn || logic.wasEmpty(payload)
                     ? null
-                    : "the empty state was %.200s; run the release that had it, or declare Migration.changeEmptyState"
+                    : "the empty state was %.200s; run the release that had it, or declare SchemaChange.changeEmptyState"
                         .formatted(logic.restore(payload)));
           });
     } catch (MachineFailure e) {

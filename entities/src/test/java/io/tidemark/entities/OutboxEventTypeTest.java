@@ -1,0 +1,47 @@
+package io.tidemark.entities;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class OutboxEventTypeTest {
+  @TempDir Path directory;
+
+  @Test
+  void only_a_function_for_the_events_of_the_machine_type_compiles() throws IOException {
+    assertThat(compilerErrorsFor("Ordered")).isEmpty();
+    assertThat(compilerErrorsFor("Shipped")).contains("Shipped", "Ordered");
+  }
+
+  private String compilerErrorsFor(String event) throws IOException {
+    Path source =
+        Files.writeString(
+            directory.resolve("Shop.java"),
+            """
+            import io.tidemark.client.ProducerSettings;
+            import io.tidemark.entities.Outbox;
+            import io.tidemark.machine.*;
+            import java.util.List;
+            class Shop {
+              record Ordered() {}
+              record Shipped() {}
+              void start(Machines all, MachineType<Ordered, Long> type, ProducerSettings<?, ?> out) {
+                Outbox.start(all.init(type), "out", out, (String id, %s event) -> List.of());
+              }
+            }
+            """
+                .formatted(event));
+    var errors = new ByteArrayOutputStream();
+    int status =
+        ToolProvider.getSystemJavaCompiler()
+            .run(null, null, errors, "-proc:none", source.toString());
+    return status == 0 ? "" : errors.toString(StandardCharsets.UTF_8);
+  }
+}

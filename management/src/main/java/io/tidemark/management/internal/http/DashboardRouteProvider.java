@@ -1,0 +1,93 @@
+package io.tidemark.management.internal.http;
+
+import akka.actor.ExtendedActorSystem;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
+import akka.http.javadsl.server.Directives;
+import akka.http.javadsl.server.Route;
+import akka.management.javadsl.ManagementRouteProvider;
+import akka.management.javadsl.ManagementRouteProviderSettings;
+import com.typesafe.config.Config;
+import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.settings.SettingsReader;
+import io.tidemark.management.internal.http.DashboardRoutes.Permissions;
+import io.tidemark.management.internal.monitor.ClusterMonitor;
+import java.util.regex.Pattern;
+
+/**
+ * Adds the dashboard to Akka Management's routes, and decides who may use it. Akka Management
+ * creates this class by name from {@code akka.management.http.routes.tidemark}.
+ */
+public final class DashboardRouteProvider implements ManagementRouteProvider {
+  private static final String PRINCIPAL = "tidemark.management.principal";
+  private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d+){3}|\\[?::1]?");
+
+  private final ActorSystem<?> system;
+
+  /** Starts to watch the cluster. Create one on each node, so that each reports its state. */
+  public DashboardRouteProvider(ActorSystem<?> system) {
+    this.system = system;
+    ClusterMonitor.get(system);
+  }
+
+  /** For Akka Management. */
+  public DashboardRouteProvider(ExtendedActorSystem system) {
+    this(Adapter.toTyped(system));
+  }
+
+  /**
+   * @param principal the user whom your application has authenticated; the cluster's ACLs apply
+   * @param readOnly whether to refuse all changes, whatever the ACLs allow
+   */
+  public Route routes(String principal, boolean readOnly) {
+    return routes(principal, readOnly ? Permissions.READ : Permissions.CHANGE).all();
+  }
+
+  private DashboardRoutes routes(String principal, Permissions rights) {
+    return new DashboardRoutes(
+        system, new Caller(Caller.Kind.CLIENT, principal, "the dashboard"), rights);
+  }
+
+  /**
+   * The management port is often open to the network for health checks. That alone must not reveal
+   * records. The dashboard has its own login, because that of Akka Management can admit a request
+   * without a password.
+   *
+   * @throws IllegalArgumentException when {@code tidemark.management.password} is too short
+   */
+  @Override
+  public Route routes(ManagementRouteProviderSettings settings) {
+    return routes(system.settings().config(), settings.readOnly());
+  }
+
+  public Route routes(Config config, boolean readOnly) {
+    String named = config.getString(PRINCIPAL);
+    String principal = named.isEmpty() ? "ANONYMOUS" : named;
+    Permissions rights = readOnly ? Permissions.READ : Permissions.CHANGE;
+    DashboardLogin login = new DashboardLogin(new SettingsReader(config));
+    if (login.isOn()) {
+      return routes(principal, rights).behind(login);
+    }
+    String bound = config.getString("akka.management.http.bind-hostname");
+    boolean isLocal =
+        isLoopback(bound.isEmpty() ? config.getString("akka.management.http.hostname") : bound);
+    boolean isSecured =
+        !config.getString("tidemark.security.secret").isEmpty()
+            || config.getString("akka.remote.artery.transport").equals("tls-tcp");
+    Route refusal =
+        DashboardRoutes.refuseAll(
+            "Without a login, the dashboard is only served on a loopback address, and without TLS"
+                + " or a secret. To serve it here, set "
+                + DashboardLogin.PASSWORD);
+    if (named.isEmpty() && (!isLocal || isSecured)) {
+      return refusal;
+    }
+    Route routes = routes(principal, named.isEmpty() ? rights : Permissions.OVERVIEW).all();
+    // A foreign web site can point its own name at the loopback address.
+    return Directives.extractHost(host -> !isLocal || isLoopback(host) ? routes : refusal);
+  }
+
+  private static boolean isLoopback(String host) {
+    return LOOPBACK.matcher(host).matches();
+  }
+}
