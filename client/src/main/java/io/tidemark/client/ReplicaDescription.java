@@ -1,6 +1,9 @@
 package io.tidemark.client;
 
 import io.tidemark.internal.wire.ReplicaMessage;
+import java.util.Collections;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param refusedBatches how many fetched batches it has rejected since its start, because they were
  *     damaged or misplaced
  * @param failure why the replica is offline; null when its log works
+ * @param epochsByStartOffset the last 32 leader epochs in its log, each under the offset at which
+ *     the epoch starts
  */
 public record ReplicaDescription(
     int partition,
@@ -27,9 +32,12 @@ public record ReplicaDescription(
     long highWatermark,
     long truncatedRecords,
     long refusedBatches,
-    @Nullable String failure) {
+    @Nullable String failure,
+    NavigableMap<Long, Integer> epochsByStartOffset) {
 
   static ReplicaDescription of(ReplicaMessage.Described it) {
+    NavigableMap<Long, Integer> epochs = new TreeMap<>();
+    it.details().epochs().forEach(epoch -> epochs.put(epoch.startOffset(), epoch.epoch()));
     return new ReplicaDescription(
         it.partition().partition(),
         it.brokerId(),
@@ -41,6 +49,7 @@ public record ReplicaDescription(
         it.highWatermark(),
         it.truncatedRecords(),
         it.refusedBatches(),
-        it.failure());
+        it.failure(),
+        Collections.unmodifiableNavigableMap(epochs));
   }
 }

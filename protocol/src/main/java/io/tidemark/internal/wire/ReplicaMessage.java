@@ -67,12 +67,26 @@ public sealed interface ReplicaMessage {
       long truncatedRecords,
       long refusedBatches,
       String failure,
-      long bytes)
+      long bytes,
+      ReplicationDetails details)
       implements ControlMessage {
 
     /** The state of a replica whose log has failed. */
     public static Described offline(PartitionId partition, int brokerId, String failure) {
-      return new Described(partition, brokerId, false, -1, -1, -1, -1, -1, 0, 0, failure, 0);
+      return new Described(
+          partition,
+          brokerId,
+          false,
+          -1,
+          -1,
+          -1,
+          -1,
+          -1,
+          0,
+          0,
+          failure,
+          0,
+          ReplicationDetails.NONE);
     }
   }
 

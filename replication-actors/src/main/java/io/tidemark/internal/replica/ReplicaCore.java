@@ -5,7 +5,6 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
-import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.protocol.PartitionId;
@@ -39,6 +38,7 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.follower.FollowerCore;
 import io.tidemark.internal.replication.follower.FollowerIdentity;
+import io.tidemark.internal.replication.leader.FollowerProgress;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import io.tidemark.internal.stream.StreamWalk;
@@ -83,7 +83,6 @@ public class ReplicaCore {
   private final RequestIdGenerator ids = new RequestIdGenerator(1);
   private final UnknownProducerPolicy firstBatches = new UnknownProducerPolicy();
   private long nextCheckpoint;
-  private long truncatedRecords;
   private long refusedBatches;
 
   /** A replica on a node without an object store. */
@@ -137,8 +136,7 @@ public class ReplicaCore {
       }
     } else if (input instanceof ReplicaInput.CheckCompaction check) {
       if (mayCompact()) {
-        compaction.check(
-            check, leading() == null ? Map.of() : leading().leader().followers(), step);
+        compaction.check(check, followers(), step);
       }
     } else if (input instanceof ReplicaInput.Cleaned cleaned) {
       compaction.cleaned(cleaned, step);
@@ -223,9 +221,6 @@ public class ReplicaCore {
   private void persisted(LogState log, ReplicaStep step) {
     LogState before = writer.log();
     LogEvent event = writer.persisted(log, step);
-    if (event instanceof LogTruncated) {
-      truncatedRecords += before.endOffset() - log.endOffset();
-    }
     highWatermark = Math.max(log.localStartOffset(), Math.min(highWatermark, log.endOffset()));
     compaction.persisted(event, before, step);
     if (role instanceof Active active) {
@@ -551,9 +546,23 @@ public class ReplicaCore {
     return isDroppedBeforeRole(log()) ? -1 : log().lastEpoch();
   }
 
-  /** Number of records that were truncated since the start, to follow leaders. */
-  public long truncatedRecords() {
-    return truncatedRecords;
+  /** The progress of the followers by broker ID; empty unless this replica is the leader. */
+  public Map<Integer, FollowerProgress> followers() {
+    return leading() == null ? Map.of() : leading().leader().followers();
+  }
+
+  /** When the longest lag of a follower began; {@link Long#MAX_VALUE} if no follower lags. */
+  public long followersLagSince() {
+    long since = Long.MAX_VALUE;
+    if (role instanceof PartitionLeaderCore leading) {
+      for (int replica : view.state().replicas()) {
+        FollowerProgress progress = leading.leader().followers().get(replica);
+        if (progress != null) {
+          since = Math.min(since, progress.lagsSince(log().endOffset()));
+        }
+      }
+    }
+    return since;
   }
 
   /**

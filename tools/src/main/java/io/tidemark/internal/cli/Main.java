@@ -3,6 +3,7 @@ package io.tidemark.internal.cli;
 import io.tidemark.internal.cli.admin.BackupCommand;
 import io.tidemark.internal.cli.admin.HistoryCommand;
 import io.tidemark.internal.cli.admin.MachineCommand;
+import io.tidemark.internal.cli.admin.PartitionCommand;
 import io.tidemark.internal.cli.admin.RaiseFeatureLevelCommand;
 import io.tidemark.internal.cli.admin.ReleaseLockCommand;
 import io.tidemark.internal.cli.admin.RemoveMachineTypeCommand;
@@ -31,6 +32,7 @@ import picocli.CommandLine.Command;
     subcommands = {
       NodeCommand.class,
       StatusCommand.class,
+      PartitionCommand.class,
       RaiseFeatureLevelCommand.class,
       HistoryCommand.class,
       SkipEventCommand.class,

@@ -14,16 +14,21 @@ import akka.http.javadsl.server.PathMatchers;
 import akka.http.javadsl.server.Route;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
+import io.tidemark.management.internal.status.ClusterView;
+import io.tidemark.management.internal.status.PartitionReport;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -128,6 +133,7 @@ public final class DashboardRoutes {
       case "topic" -> now().thenApply(it -> DashboardTables.topic(apiRequest, it));
       case "rights" -> CompletableFuture.completedFuture(changesOf(apiRequest));
       case "partitions" -> now().thenApply(it -> DashboardTables.partitions(apiRequest, it));
+      case "partition" -> now().thenCompose(it -> partition(apiRequest, it.view()));
       case "groups" -> now().thenApply(it -> DashboardTables.groups(apiRequest, it));
       case "group" -> now().thenApply(it -> DashboardTables.group(apiRequest, it));
       case "backups" -> BackupRoutes.run(apiRequest, BackupTask.Kind.LIST);
@@ -152,6 +158,17 @@ public final class DashboardRoutes {
               Map.of("readOnly", rights != Permissions.CHANGE, "levels", LogLevelRoutes.all()));
       default -> throw unknown("GET " + name);
     };
+  }
+
+  private CompletionStage<PartitionReport> partition(ApiRequest apiRequest, ClusterView view) {
+    TopicPartition asked = apiRequest.partition(Operation.DESCRIBE);
+    List<PartitionId> known = view.image().partitionsOf(asked.topic());
+    if (asked.partition() >= known.size()) {
+      throw new HttpException(
+          StatusCodes.SERVICE_UNAVAILABLE,
+          "Partition %s has only just been created. Try again in a second".formatted(asked));
+    }
+    return ClusterMonitor.get(system).describe(view, known.get(asked.partition()));
   }
 
   private CompletionStage<?> change(String call, ApiRequest apiRequest) {

@@ -1,9 +1,11 @@
 package io.tidemark.management.internal.metrics;
 
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
+import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
 import io.tidemark.management.internal.status.GroupLag;
 import java.util.ArrayList;
@@ -14,7 +16,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The lag of the groups that a node coordinates, and of the followers that it leads. */
+/**
+ * The lag of the groups that a node coordinates, and of the followers that it leads, and the
+ * records that its own followers have truncated.
+ */
 public final class LagMeters {
   /** Those with the largest lag have series. Some applications make a new group at each start. */
   private static final int MAX_GROUPS = 500;
@@ -23,6 +28,8 @@ public final class LagMeters {
   private final MultiGauge stalled;
   private volatile Map<String, GroupLag> groups = Map.of();
   private volatile long followerLag;
+  private volatile long followerLagMs;
+  private volatile long truncatedRecords;
 
   public LagMeters(MeterRegistry registry) {
     lag =
@@ -34,12 +41,22 @@ public final class LagMeters {
             .baseUnit("seconds")
             .description("Time without a commit in a partition with lag; 0 without members")
             .register(registry);
+    Gauge.builder("tidemark.follower.lag.time.max", () -> followerLagMs / 1e3)
+        .baseUnit("seconds")
+        .description("Longest time since a follower of this node last had all records")
+        .register(registry);
+    FunctionCounter.builder("tidemark.truncated.records", this, it -> it.truncatedRecords)
+        .description("Records that this node's replicas have discarded to follow their leaders")
+        .register(registry);
     Gauge.builder("tidemark.follower.lag.max", () -> followerLag)
         .description("Largest lag of a follower of this node, in records")
         .register(registry);
   }
 
   public void update(ClusterMonitor.Snapshot snapshot) {
+    BrokerStatus broker = snapshot.view().peer(snapshot.view().self()).report().broker();
+    followerLagMs = broker.maxFollowerLagMs();
+    truncatedRecords = broker.truncatedRecords();
     followerLag = snapshot.view().maxFollowerLag();
     groups =
         snapshot.groups().stream()

@@ -10,13 +10,16 @@ import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.management.internal.status.ClusterHistory;
+import io.tidemark.management.internal.status.ClusterHistoryEvent;
 import io.tidemark.management.internal.status.ClusterView;
 import io.tidemark.management.internal.status.EntityFailoverEvent;
 import io.tidemark.management.internal.status.GroupLag;
 import io.tidemark.management.internal.status.GroupLagTracker;
+import io.tidemark.management.internal.status.PartitionReport;
 import io.tidemark.management.internal.status.diagnosis.ClusterStatusReport;
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +27,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -52,6 +56,8 @@ public final class ClusterMonitor implements Extension {
   public record Snapshot(ClusterView view, List<GroupLag> groups, ClusterStatusReport status) {}
 
   private final Node node;
+  private final ReplicaProbe replicas;
+  private final Executor executor;
   private final UnreadRecordsProbe unread;
   private final SingleFlight<Snapshot> snapshot;
   private final GroupLagTracker progress;
@@ -72,6 +78,8 @@ public final class ClusterMonitor implements Extension {
             .config()
             .getDuration("tidemark.management.group-stalled-after")
             .toMillis();
+    this.replicas = new ReplicaProbe(system, node);
+    this.executor = NodeReportServer.executorOf(system);
     this.unread = new UnreadRecordsProbe(node);
     this.progress = new GroupLagTracker(stalledMs, unread::of);
     NodeReportCollector peers = new NodeReportCollector(system);
@@ -118,6 +126,21 @@ public final class ClusterMonitor implements Extension {
     return snapshot.get().copy();
   }
 
+  /** Asks the replicas of one partition for their state, and adds the partition's events. */
+  public CompletionStage<PartitionReport> describe(ClusterView view, PartitionId partition) {
+    return replicas
+        .describe(view, partition)
+        .thenApplyAsync(
+            described ->
+                PartitionReport.of(
+                    view, partition, described, eventsOf(partition), System.currentTimeMillis()),
+            executor);
+  }
+
+  private synchronized List<ClusterHistoryEvent> eventsOf(PartitionId partition) {
+    return history.eventsOf(partition);
+  }
+
   /** The listener gets each later snapshot, one at a time. */
   public void onSnapshot(Consumer<Snapshot> listener) {
     listeners.add(listener);
@@ -154,7 +177,7 @@ public final class ClusterMonitor implements Extension {
     if (view.controller() >= 0 && view.controller() != controller) {
       controller = view.controller();
       history.add(
-          new ClusterHistory.Change(ClusterHistory.Kind.CONTROLLER, controller, null),
+          new ClusterHistory.Change(ClusterHistory.Kind.CONTROLLER, controller),
           System.currentTimeMillis());
     }
     List<GroupLag> groups = progress.update(view, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));

@@ -4,9 +4,11 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -18,6 +20,7 @@ import java.util.stream.Stream;
  */
 public final class ClusterHistory {
   private static final int MAX_EVENTS = 100;
+  private static final int MAX_PARTITION_CHANGES = 10_000;
   private static final long MERGE_MS = 3_000;
 
   /** The kinds of changes. Each text takes a node and its partitions. */
@@ -52,25 +55,43 @@ public final class ClusterHistory {
    * One change.
    *
    * @param partition null for a change of the node itself
+   * @param partitionName kept here, because the metadata forgets the name when the topic is deleted
+   * @param leaderEpoch the partition's leader epoch after the change
    */
-  public record Change(Kind kind, int node, PartitionId partition) {}
+  public record Change(
+      Kind kind, int node, PartitionId partition, String partitionName, int leaderEpoch) {
+    /** A change of the node itself. */
+    public Change(Kind kind, int node) {
+      this(kind, node, null, "", -1);
+    }
+  }
 
   private record Entry(long timeMs, Change first, int count) {}
 
   private final List<Entry> entries = new ArrayList<>();
+
+  /** The changes of all partitions without merging, newest first. */
+  private final Deque<Entry> partitionChanges = new ArrayDeque<>();
 
   /** Looks only at the partitions that the records have touched. */
   public static List<Change> changesIn(MetadataChange change) {
     List<Change> found = new ArrayList<>();
     for (RegisteredBroker before : change.before().brokers().values()) {
       compare(before, change.after().brokers().get(before.id()))
-          .ifPresent(kind -> found.add(new Change(kind, before.id(), null)));
+          .ifPresent(kind -> found.add(new Change(kind, before.id())));
     }
     for (PartitionId id : change.partitions()) {
       compare(
           change.before().partition(id),
           change.after().partition(id),
-          (kind, node) -> found.add(new Change(kind, node, id)));
+          (kind, node) ->
+              found.add(
+                  new Change(
+                      kind,
+                      node,
+                      id,
+                      change.after().nameOf(id),
+                      change.after().partition(id).leaderEpoch())));
     }
     return found;
   }
@@ -114,7 +135,32 @@ public final class ClusterHistory {
     }
   }
 
+  /** The recent elections and ISR changes of one partition, newest first. */
+  public List<ClusterHistoryEvent> eventsOf(PartitionId partition) {
+    return partitionChanges.stream()
+        .filter(it -> it.first().partition().equals(partition))
+        .limit(MAX_EVENTS)
+        .map(ClusterHistory::withLeaderEpoch)
+        .toList();
+  }
+
+  private static ClusterHistoryEvent withLeaderEpoch(Entry entry) {
+    Change change = entry.first();
+    String partition =
+        "%s (leader epoch %s)".formatted(change.partitionName(), change.leaderEpoch());
+    return new ClusterHistoryEvent(
+        entry.timeMs(),
+        change.kind().severity,
+        change.kind().text.formatted(change.node(), partition));
+  }
+
   public void add(Change change, long timeMs) {
+    if (change.partition() != null) {
+      if (partitionChanges.size() == MAX_PARTITION_CHANGES) {
+        partitionChanges.removeLast();
+      }
+      partitionChanges.addFirst(new Entry(timeMs, change, 1));
+    }
     for (int i = entries.size() - 1; i >= 0 && timeMs - entries.get(i).timeMs() < MERGE_MS; i--) {
       Entry entry = entries.get(i);
       if (change.partition() != null
@@ -135,12 +181,12 @@ public final class ClusterHistory {
     List<ClusterHistoryEvent> all = new ArrayList<>();
     for (Entry entry : entries) {
       Change first = entry.first();
-      String name = first.partition() == null ? "" : view.image().nameOf(first.partition());
       String text =
           first
               .kind()
               .text
-              .formatted(first.node(), QuantityFormatter.partitions(entry.count(), name));
+              .formatted(
+                  first.node(), QuantityFormatter.partitions(entry.count(), first.partitionName()));
       all.add(new ClusterHistoryEvent(entry.timeMs(), first.kind().severity, text));
     }
     view.peers().values().stream()

@@ -12,6 +12,7 @@ import io.tidemark.internal.broker.BrokerCore;
 import io.tidemark.internal.broker.BrokerEffect;
 import io.tidemark.internal.broker.BrokerInput;
 import io.tidemark.internal.broker.CoordinatorKinds;
+import io.tidemark.internal.broker.TruncationSummarizer;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.controller.actor.ControllerReplica.ControllerMoved;
@@ -34,6 +35,7 @@ import io.tidemark.internal.replica.actor.BackgroundLogger;
 import io.tidemark.internal.replica.actor.LocalReplicas;
 import io.tidemark.internal.replica.actor.PartitionReplica;
 import io.tidemark.internal.replica.actor.RemoteReplicas;
+import io.tidemark.internal.replica.actor.TruncationRecorder;
 import io.tidemark.internal.replica.model.ReplicaNotice;
 import io.tidemark.internal.replica.model.ReplicaNotice.DamageFound;
 import io.tidemark.internal.security.RequestGate;
@@ -93,6 +95,8 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
   private record WrappedControllerResponse(ControllerAnswered answer)
       implements BrokerMessage.Local {}
 
+  private record SummarizeTruncations() implements BrokerMessage.Local {}
+
   private record Tick() implements BrokerMessage.Local {}
 
   /** Starts or finds this node's replicas through sharding. */
@@ -144,6 +148,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
   private final BrokerStatusCollector board = new BrokerStatusCollector();
   private final ActorRef<ControllerAnswered> answers;
   private final ActorRef<CoordinatorRuntimeActor.Command> coordinators;
+  private final TruncationSummarizer truncations = new TruncationSummarizer();
   private final RequestGate gate;
   private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
   private final List<ActorRef<Left>> leaving = new ArrayList<>();
@@ -164,7 +169,6 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
     this.refused = setup.refused();
     this.running = setup.running();
     this.disk = setup.disk();
-    this.diskWork = new LogFileEffectExecutor(self, disk, running, context);
     this.core =
         new BrokerCore(
             new BrokerCore.Setup(
@@ -174,6 +178,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
                 setup.voters(),
                 setup.flushTimeMaxMs(),
                 UUID::randomUUID));
+    this.diskWork = new LogFileEffectExecutor(self, disk, running, context, core::nameOf);
     ActorRef<BrokerMessage> broker = context.getSelf();
     disk.onDamage((partition, reason) -> broker.tell(new DamageFound(partition, reason)));
     this.answers = context.messageAdapter(ControllerAnswered.class, WrappedControllerResponse::new);
@@ -227,6 +232,8 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
         .onMessage(
             PeerDied.class, it -> run(new BrokerInput.PeerDied(it.brokerId(), it.incarnation())))
         .onMessage(VotersKnown.class, this::onVotersKnown)
+        .onMessage(TruncationRecorder.Truncated.class, this::onTruncated)
+        .onMessage(SummarizeTruncations.class, this::onSummarizeTruncations)
         .onMessage(Inspect.class, this::onInspect)
         .onMessage(Leave.class, this::onLeave)
         .onMessage(Tick.class, this::onTick)
@@ -319,7 +326,24 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
     var states =
         inspect.image().partitionsOn(self).stream()
             .map(it -> running.status(it, core.failureOf(it), core.isDamaged(it)));
-    inspect.answer().accept(board.status(states.toList()));
+    inspect.answer().accept(board.status(states.toList(), running.maxFollowerLagMs()));
+    return this;
+  }
+
+  private Behavior<BrokerMessage> onTruncated(TruncationRecorder.Truncated truncated) {
+    board.truncated(truncated.records());
+    if (truncations.add(truncated.records())) {
+      report(new BrokerEffect.Report(false, truncated.description()));
+    }
+    if (!timers.isTimerActive(new SummarizeTruncations())) {
+      timers.startSingleTimer(
+          new SummarizeTruncations(), Duration.ofSeconds(TruncationSummarizer.INTERVAL_SECONDS));
+    }
+    return this;
+  }
+
+  private Behavior<BrokerMessage> onSummarizeTruncations(SummarizeTruncations tick) {
+    truncations.endInterval(self).ifPresent(it -> report(new BrokerEffect.Report(false, it)));
     return this;
   }
 

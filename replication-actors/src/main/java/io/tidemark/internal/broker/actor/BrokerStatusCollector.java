@@ -15,6 +15,11 @@ final class BrokerStatusCollector {
   private final Deque<BrokerStatus.Notice> notices = new ArrayDeque<>();
   private List<Voter> voters = List.of();
   private int controller = -1;
+  private long truncatedRecords;
+
+  void truncated(long records) {
+    truncatedRecords += records;
+  }
 
   void controllerMoved(int leader) {
     controller = leader;
@@ -31,7 +36,8 @@ final class BrokerStatusCollector {
     notices.add(new BrokerStatus.Notice(timeMs, report.error(), report.message()));
   }
 
-  BrokerStatus status(List<ReplicaStatus> replicas) {
-    return new BrokerStatus(controller, voters, replicas, List.copyOf(notices));
+  BrokerStatus status(List<ReplicaStatus> replicas, long maxFollowerLagMs) {
+    return new BrokerStatus(
+        controller, voters, replicas, List.copyOf(notices), truncatedRecords, maxFollowerLagMs);
   }
 }

@@ -35,6 +35,7 @@ final class LogFileEffectExecutor {
   private final LogFileOperations disk;
   private final LocalReplicas running;
   private final ActorContext<BrokerMessage> context;
+  private final Function<PartitionId, String> names;
   private final BrokerActorLookup brokers;
   private final Semaphore supplies = new Semaphore(MAX_SUPPLIES);
 
@@ -51,7 +52,9 @@ final class LogFileEffectExecutor {
       int self,
       LogFileOperations disk,
       LocalReplicas running,
-      ActorContext<BrokerMessage> context) {
+      ActorContext<BrokerMessage> context,
+      Function<PartitionId, String> names) {
+    this.names = names;
     this.self = self;
     this.disk = disk;
     this.running = running;
@@ -108,6 +111,7 @@ final class LogFileEffectExecutor {
       return;
     }
     PartitionId partition = supply.partition();
+    String name = names.apply(partition);
     disk.supply(partition, supply.range(), supply.maxBytes())
         .whenComplete(
             (batches, failure) -> {
@@ -125,7 +129,7 @@ final class LogFileEffectExecutor {
                 LOG.warn(
                     "Cannot read {} of {} for broker {}, which asks again: {}",
                     supply.range(),
-                    partition,
+                    name,
                     supply.to().id(),
                     failure.toString());
               }

@@ -40,6 +40,7 @@ import io.tidemark.internal.replica.actor.DeadlineTimer;
 import io.tidemark.internal.replica.actor.FetchResponder;
 import io.tidemark.internal.replica.actor.LogAccess;
 import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.replica.actor.TruncationRecorder;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicaMessage;
@@ -132,6 +133,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
   private final QuorumCore quorum;
   private final ControllerReplicaCore core;
   private final LogAccess log;
+  private final TruncationRecorder truncations;
   private final FetchResponder reads;
   private final DeadlineTimer deadline;
   private final QuorumTransport transport;
@@ -150,6 +152,8 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
     this.quorum = new QuorumCore(setup.member(), setup.quorum());
     this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
     this.transport = new QuorumTransport(context, setup.broker(), this::self);
+    this.truncations =
+        new TruncationRecorder(setup.member().self(), () -> "the metadata log", setup.broker());
     this.log =
         new LogAccess(
             context,
@@ -279,6 +283,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
 
   private Behavior<ReplicaMessage> onLogNotice(WrappedLogNotice wrapped) {
     if (wrapped.notice() instanceof PartitionLog.Persisted persisted) {
+      truncations.persisted();
       log.persisted(persisted.state());
       return run(new QuorumInput.LogPersisted(persisted.state()));
     }
@@ -348,6 +353,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
 
   @Override
   public void persist(LogEvent event) {
+    truncations.writing(event, quorum.log(), quorum.leaderId(), quorum.epoch());
     log.persist(event);
   }
 

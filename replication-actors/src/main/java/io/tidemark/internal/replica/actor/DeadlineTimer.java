@@ -36,6 +36,11 @@ public final class DeadlineTimer {
 
   /** Monotonic time in nanoseconds, starting at zero. */
   public long now() {
+    return sinceOrigin();
+  }
+
+  /** The same clock as {@link #now}, for threads that have no timer. */
+  static long sinceOrigin() {
     return System.nanoTime() - ORIGIN;
   }
 

@@ -240,4 +240,9 @@ public final class LocalReplicas {
     return (found == null ? new ReplicaOffsets() : found.offsets())
         .status(partition, failure, damaged);
   }
+
+  /** The longest time for which a follower of one of this node's leaders has lagged behind. */
+  public long maxFollowerLagMs() {
+    return running.values().stream().mapToLong(it -> it.offsets().followerLagMs()).max().orElse(0);
+  }
 }

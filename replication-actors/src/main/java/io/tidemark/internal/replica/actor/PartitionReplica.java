@@ -135,11 +135,14 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final ReplicaBackupReader backup;
   private final DeadlineTimer deadline;
   private final ReplicaOffsets offsets;
+  private final TruncationRecorder truncations;
   private final NewRecordWaiters wakeUps;
   private final ActorRef<ReplicaMessage.ControllerAnswered> controllerAnswers;
 
   private boolean removed;
-  private boolean hasView;
+
+  /** Kept from the first view, so that it outlives the deletion of the topic; null before. */
+  private String name;
 
   /** Not for internal topics: their records are pushed, and read on each replica. */
   private boolean reusesFrames;
@@ -164,6 +167,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
             node.settings(),
             node.throttle(),
             node.archive() == null ? null : node.archive().settings());
+    this.truncations = new TruncationRecorder(node.self(), this::name, node.broker());
     this.wakeUps = new NewRecordWaiters(core);
     this.channels = DataChannels.get(context.getSystem());
     this.pendingRequests = new PendingRequests();
@@ -180,9 +184,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
             persistenceId(partition, node.self()),
             context.messageAdapter(PartitionLog.Notice.class, WrappedLogNotice::new));
     core.watchDisk(log::disk);
-    this.reads =
-        new FetchResponder(
-            context, () -> node.names().apply(partition), node.self(), log, pendingRequests);
+    this.reads = new FetchResponder(context, this::name, node.self(), log, pendingRequests);
     this.archive = new ArchiveAccess(context, node.archive(), partition, log);
     this.offsets = node.running().enter(partition, context.getSelf());
   }
@@ -317,19 +319,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       describe
           .replyTo()
           .tell(
-              new ReplicaMessage.Described(
-                  partition,
-                  node.self(),
-                  core.isLeader(),
-                  core.leaderEpoch(),
-                  core.lastEpoch(),
-                  core.log().startOffset(),
-                  core.log().endOffset(),
-                  core.highWatermark(),
-                  core.truncatedRecords(),
-                  core.refusedBatches(),
-                  null,
-                  core.log().liveBytes()));
+              ReplicaDescriber.describe(partition, node.self(), core, truncations, deadline.now()));
     }
     return this;
   }
@@ -339,9 +329,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     if (removed) {
       return this;
     }
-    if (!hasView) {
-      hasView = true;
-      String topic = node.names().apply(partition).replaceFirst("-\\d+$", "");
+    if (name == null) {
+      name = node.names().apply(partition);
+      String topic = name.replaceFirst("-\\d+$", "");
       core.countIn(
           new ReplicaMemoryAccount(MemoryBudgetExtension.of(getContext().getSystem()), topic));
     }
@@ -368,6 +358,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   private Behavior<ReplicaMessage> onLogNotice(WrappedLogNotice wrapped) {
     if (wrapped.notice() instanceof PartitionLog.Persisted persisted) {
+      truncations.persisted();
       log.persisted(persisted.state());
       if (!timers.isTimerActive(EXPIRE_CACHE)) {
         timers.startTimerWithFixedDelay(EXPIRE_CACHE, CACHE_CHECK);
@@ -475,6 +466,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   private void perform(ReplicaEffect effect) {
     if (effect instanceof ReplicaEffect.Persist persist) {
+      truncations.writing(persist.event(), core.log(), core.leaderId(), core.leaderEpoch());
       log.persist(persist.event());
     } else if (effect instanceof ReplicaEffect.ReadAndAnswer read && read.isRemote()) {
       archive.answer(read);
@@ -534,10 +526,13 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     }
   }
 
+  private String name() {
+    return name == null ? node.names().apply(partition) : name;
+  }
+
   private void report(ReplicaEffect.Report report) {
     String message = "Replica of {} on broker {} in epoch {}: {}";
-    String name = node.names().apply(partition);
-    Object[] arguments = {name, node.self(), core.leaderEpoch(), report.message()};
+    Object[] arguments = {name(), node.self(), core.leaderEpoch(), report.message()};
     if (report.warning()) {
       getContext().getLog().warn(message, arguments);
     } else {

@@ -25,6 +25,7 @@ final class ReplicaOffsets {
   private final AtomicLong localStart = new AtomicLong();
   private final AtomicReference<String> archiveFailure = new AtomicReference<>();
   private final AtomicInteger ledEpoch = new AtomicInteger(-1);
+  private final AtomicLong followersLagSince = new AtomicLong(Long.MAX_VALUE);
   private volatile String readFailure;
   private volatile long readFailedAt;
 
@@ -43,6 +44,12 @@ final class ReplicaOffsets {
     return System.nanoTime() - readFailedAt < TimeUnit.MINUTES.toNanos(1) ? reason : null;
   }
 
+  /** Computed on reading, because the lag of a silent follower grows while the leader is idle. */
+  long followerLagMs() {
+    return TimeUnit.NANOSECONDS.toMillis(
+        Math.max(0, DeadlineTimer.sinceOrigin() - followersLagSince.get()));
+  }
+
   int ledEpoch() {
     return ledEpoch.get();
   }
@@ -56,6 +63,7 @@ final class ReplicaOffsets {
       // Before the end, which shows that the log is recovered.
       localStart.setRelease(core.log().hasRemotePart() ? core.log().localStartOffset() : 0);
       end.setRelease(core.log().endOffset());
+      followersLagSince.setRelease(core.followersLagSince());
       bytes.setRelease(core.log().liveBytes());
       highWatermark.setRelease(core.highWatermark());
       compaction.setRelease(core.compactionStatus());

@@ -130,6 +130,15 @@ public final class FollowerProgress {
     return endOffset != UNKNOWN;
   }
 
+  /**
+   * Returns when the follower last had all of the leader's records, or {@link Long#MAX_VALUE} if it
+   * has them now. If it has never caught up, its lag counts from when this leader began to track
+   * it.
+   */
+  public long lagsSince(long leaderEnd) {
+    return Math.max(0, endOffset) >= leaderEnd ? Long.MAX_VALUE : caughtUpNanos;
+  }
+
   public boolean isCaughtUp(long leaderEnd, long nowNanos, long lagTimeNanos) {
     return endOffset == leaderEnd || (everCaughtUp && nowNanos - caughtUpNanos <= lagTimeNanos);
   }

@@ -18,6 +18,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicaMessage;
+import io.tidemark.internal.wire.ReplicationDetails;
 import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -81,7 +82,9 @@ class QuorumTransportTest {
   @Test
   void the_log_end_of_a_slow_replica_is_reported() {
     PartitionId partition = new PartitionId(new UUID(1, 1), 0);
-    var end = new ReplicaMessage.Described(partition, 2, false, 4, 3, 0, 70, 70, 0, 0, "", 0);
+    var end =
+        new ReplicaMessage.Described(
+            partition, 2, false, 4, 3, 0, 70, 70, 0, 0, "", 0, ReplicationDetails.NONE);
     var slow =
         early.spawn(
             Behaviors.<BrokerMessage.DescribeReplica>receive(

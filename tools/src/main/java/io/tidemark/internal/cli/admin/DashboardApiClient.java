@@ -127,8 +127,13 @@ final class DashboardApiClient {
 
   /** Makes a call that may wait for machines, and returns one field of its answer. */
   JsonNode call(String method, String call, String field) throws IOException {
+    return request(method, call, field).get(field);
+  }
+
+  /** Like {@link #call}, but returns the whole answer, which must contain the field. */
+  JsonNode request(String method, String call, String field) throws IOException {
     try {
-      return fetch(method, uri(call), new ObjectMapper(), field, CALL_TIMEOUT_MS).get(field);
+      return fetch(method, uri(call), new ObjectMapper(), field, CALL_TIMEOUT_MS);
     } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
       throw noAnswer(e);
     }

@@ -103,7 +103,7 @@ class ClusterStatusReportTest {
   }
 
   private void reports(int id, Disk disk, ReplicaStatus replica, Integer... silent) {
-    BrokerStatus broker = new BrokerStatus(1, voters, List.of(replica), List.of());
+    BrokerStatus broker = new BrokerStatus(1, voters, List.of(replica), List.of(), 0, 0);
     peers.put(
         id,
         NodeObservation.of(
@@ -319,7 +319,7 @@ class ClusterStatusReportTest {
 
   private void reportsShows(int id, List<MachineReplicaReport> machines) {
     var replicas = List.of(WHOLE, new ReplicaStatus(SHOWS, 0, 9, 9, null, false));
-    var broker = new BrokerStatus(1, voters, replicas, List.of());
+    var broker = new BrokerStatus(1, voters, replicas, List.of(), 0, 0);
     peers.put(
         id,
         NodeObservation.of(
@@ -486,7 +486,7 @@ class ClusterStatusReportTest {
         NodeObservation.of(
             new NodeReport(
                 0,
-                new BrokerStatus(1, voters, List.of(), notices),
+                new BrokerStatus(1, voters, List.of(), notices, 0, 0),
                 SOUND,
                 List.of(),
                 List.of(),

@@ -1,0 +1,57 @@
+package io.tidemark.management.internal.monitor;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
+import akka.pattern.Patterns;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.wire.BrokerActorLookup;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ReplicaMessage.Described;
+import io.tidemark.management.internal.status.ClusterView;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Asks the replicas of one partition for the details that the nodes' regular reports leave out. */
+final class ReplicaProbe {
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+  private final BrokerActorLookup brokers;
+  private final Node node;
+
+  ReplicaProbe(ActorSystem<?> system, Node node) {
+    this.brokers = new BrokerActorLookup(system);
+    this.node = node;
+  }
+
+  /** Returns the answers that arrive in time, by node. It does not wait for nodes that are down. */
+  CompletionStage<Map<Integer, Described>> describe(ClusterView view, PartitionId partition) {
+    // The view can be slightly older, and a request would restart a replica that was just removed.
+    PartitionState current = node.broker().image().partition(partition);
+    List<Integer> replicas = current == null ? List.of() : current.replicas();
+    Map<Integer, Described> answers = new ConcurrentHashMap<>();
+    return CompletableFuture.allOf(
+            replicas.stream()
+                .filter(id -> view.replica(partition, id).endOffset() >= 0)
+                .map(
+                    id ->
+                        ask(view.image().brokers().get(id).address(), partition)
+                            .thenAccept(it -> answers.put(id, it)))
+                .toArray(CompletableFuture<?>[]::new))
+        .handle((done, timeout) -> answers);
+  }
+
+  private CompletableFuture<Described> ask(String address, PartitionId partition) {
+    return Patterns.askWithReplyTo(
+            brokers.at(address),
+            replyTo -> new BrokerMessage.DescribeReplica(partition, Adapter.toTyped(replyTo)),
+            TIMEOUT)
+        .thenApply(Described.class::cast)
+        .toCompletableFuture();
+  }
+}

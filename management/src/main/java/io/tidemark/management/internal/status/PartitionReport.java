@@ -1,0 +1,104 @@
+package io.tidemark.management.internal.status;
+
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.wire.ReplicaMessage.Described;
+import io.tidemark.internal.wire.ReplicationDetails;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Everything that the dashboard and the command line need to draw one partition.
+ *
+ * @param leader −1 for none
+ * @param events recent elections, ISR changes and truncations, newest first
+ */
+public record PartitionReport(
+    String topic,
+    int partition,
+    int leader,
+    int leaderEpoch,
+    List<Replica> replicas,
+    List<ClusterHistoryEvent> events) {
+  private static final int MAX_EVENTS = 20;
+
+  /**
+   * One replica. Its offsets are −1 if it did not answer, and its lag is −1 if unknown.
+   *
+   * @param failed whether its log has failed or is damaged
+   * @param joining whether a reassignment is adding it
+   * @param epochs the most recent leader epochs in its log, oldest first
+   * @param lag how many of the leader's records it has not acknowledged
+   * @param lagMs the time since it last had all of the leader's records
+   */
+  public record Replica(
+      int node,
+      boolean inSync,
+      boolean failed,
+      boolean joining,
+      long startOffset,
+      long highWatermark,
+      long endOffset,
+      List<ReplicationDetails.Epoch> epochs,
+      long lag,
+      long lagMs) {}
+
+  /**
+   * Combines the metadata with the replicas' answers.
+   *
+   * @param answers by node; a replica that did not answer is missing
+   * @param changes the partition's elections and ISR changes, newest first
+   */
+  public static PartitionReport of(
+      ClusterView view,
+      PartitionId id,
+      Map<Integer, Described> answers,
+      List<ClusterHistoryEvent> changes,
+      long nowMs) {
+    PartitionRow row = PartitionRow.of(view, id);
+    Described leader =
+        answers.getOrDefault(row.leader(), Described.offline(id, row.leader(), null));
+    List<Replica> replicas = new ArrayList<>();
+    List<ClusterHistoryEvent> events = new ArrayList<>(changes);
+    for (PartitionRow.Replica replica : row.replicas()) {
+      Described log =
+          answers.getOrDefault(replica.node(), Described.offline(id, replica.node(), null));
+      replicas.add(replicaOf(replica, log, leader));
+      for (ReplicationDetails.Truncation it : log.details().truncations()) {
+        events.add(new ClusterHistoryEvent(nowMs - it.ageMs(), Severity.WARNING, it.description()));
+      }
+    }
+    events.sort(Comparator.comparingLong(ClusterHistoryEvent::timeMs).reversed());
+    return new PartitionReport(
+        row.topic(),
+        row.partition(),
+        row.leader(),
+        row.epoch(),
+        replicas,
+        events.stream().limit(MAX_EVENTS).toList());
+  }
+
+  /** The lag comes from the leader, because a follower's own log may end with diverged records. */
+  private static Replica replicaOf(PartitionRow.Replica replica, Described log, Described leader) {
+    Optional<ReplicationDetails.Follower> progress =
+        leader.details().followers().stream()
+            .filter(it -> it.brokerId() == replica.node())
+            .findAny();
+    return new Replica(
+        replica.node(),
+        replica.inSync(),
+        replica.failed(),
+        replica.joining(),
+        log.startOffset(),
+        log.highWatermark(),
+        log.endOffset(),
+        log.details().epochs(),
+        progress
+            .filter(it -> it.endOffset() >= 0)
+            .map(it -> Math.max(0, leader.endOffset() - it.endOffset()))
+            .orElse(-1L),
+        progress.map(ReplicationDetails.Follower::lagMs).orElse(-1L));
+  }
+}

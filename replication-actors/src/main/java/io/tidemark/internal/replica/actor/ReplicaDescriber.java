@@ -1,0 +1,58 @@
+package io.tidemark.internal.replica.actor;
+
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.ReplicaCore;
+import io.tidemark.internal.replication.leader.FollowerProgress;
+import io.tidemark.internal.wire.ReplicaMessage;
+import io.tidemark.internal.wire.ReplicationDetails;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Describes a replica whose log is recovered, for clients, the controller and the dashboard. */
+final class ReplicaDescriber {
+  /** A log can have any number of epochs, but the answer has to fit into one message. */
+  private static final int MAX_EPOCHS = 32;
+
+  private ReplicaDescriber() {}
+
+  static ReplicaMessage.Described describe(
+      PartitionId partition, int self, ReplicaCore core, TruncationRecorder truncations, long now) {
+    return new ReplicaMessage.Described(
+        partition,
+        self,
+        core.isLeader(),
+        core.leaderEpoch(),
+        core.lastEpoch(),
+        core.log().startOffset(),
+        core.log().endOffset(),
+        core.highWatermark(),
+        truncations.truncatedRecords(),
+        core.refusedBatches(),
+        null,
+        core.log().liveBytes(),
+        new ReplicationDetails(epochsOf(core), followersOf(core, now), truncations.recent()));
+  }
+
+  private static List<ReplicationDetails.Epoch> epochsOf(ReplicaCore core) {
+    List<LeaderEpochs.Entry> all = core.log().epochs().entries();
+    return all.subList(Math.max(0, all.size() - MAX_EPOCHS), all.size()).stream()
+        .map(it -> new ReplicationDetails.Epoch(it.epoch(), it.startOffset()))
+        .toList();
+  }
+
+  private static List<ReplicationDetails.Follower> followersOf(ReplicaCore core, long now) {
+    List<ReplicationDetails.Follower> followers = new ArrayList<>();
+    if (core.isLeader()) {
+      for (var entry : core.followers().entrySet()) {
+        FollowerProgress progress = entry.getValue();
+        long lagNanos = Math.max(0, now - progress.lagsSince(core.log().endOffset()));
+        followers.add(
+            new ReplicationDetails.Follower(
+                entry.getKey(), progress.endOffset(), TimeUnit.NANOSECONDS.toMillis(lagNanos)));
+      }
+    }
+    return followers;
+  }
+}

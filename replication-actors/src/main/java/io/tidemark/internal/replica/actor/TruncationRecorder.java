@@ -1,0 +1,83 @@
+package io.tidemark.internal.replica.actor;
+
+import akka.actor.typed.ActorRef;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.replication.DiscardedRecords;
+import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.internal.wire.ReplicationDetails;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Watches the writes of one replica for truncations. It reports each truncation to the broker,
+ * which logs and counts it, and remembers the last few for the partition's page in the dashboard.
+ *
+ * <p>Invariant: a truncation is reported only once it is durable, but with the leader that the
+ * replica followed when it decided to truncate.
+ */
+public final class TruncationRecorder {
+  private static final int MAX_RECENT = 5;
+
+  /** Tells the broker that one of its replicas has discarded records. */
+  public record Truncated(long records, String description) implements BrokerMessage.Local {}
+
+  private record Entry(long atNanos, String description) {}
+
+  private final int self;
+  private final Supplier<String> partitionName;
+  private final ActorRef<BrokerMessage> broker;
+  private final List<Entry> recent = new ArrayList<>();
+  private long truncatedRecords;
+
+  /** Null unless the write in flight discards records. */
+  private Truncated inFlight;
+
+  public TruncationRecorder(
+      int self, Supplier<String> partitionName, ActorRef<BrokerMessage> broker) {
+    this.self = self;
+    this.partitionName = partitionName;
+    this.broker = broker;
+  }
+
+  /** Call this when a write begins. A replica has only one write in flight at a time. */
+  public void writing(LogEvent event, LogState log, int leader, int leaderEpoch) {
+    DiscardedRecords discarded = DiscardedRecords.by(event, log).orElse(null);
+    if (discarded != null) {
+      inFlight =
+          new Truncated(
+              discarded.count(),
+              discarded.describe(self, partitionName.get(), leader, leaderEpoch));
+    }
+  }
+
+  /** Call this when the write is durable. */
+  public void persisted() {
+    if (inFlight == null) {
+      return;
+    }
+    if (recent.size() == MAX_RECENT) {
+      recent.remove(0);
+    }
+    recent.add(new Entry(System.nanoTime(), inFlight.description()));
+    truncatedRecords += inFlight.records();
+    broker.tell(inFlight);
+    inFlight = null;
+  }
+
+  long truncatedRecords() {
+    return truncatedRecords;
+  }
+
+  List<ReplicationDetails.Truncation> recent() {
+    long now = System.nanoTime();
+    return recent.stream()
+        .map(
+            it ->
+                new ReplicationDetails.Truncation(
+                    TimeUnit.NANOSECONDS.toMillis(now - it.atNanos()), it.description()))
+        .toList();
+  }
+}

@@ -1,0 +1,140 @@
+package io.tidemark.internal.cli.admin;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.internal.cli.console.ReplicaLogDrawing;
+import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.management.internal.status.ClusterHistoryEvent;
+import io.tidemark.management.internal.status.PartitionReport;
+import io.tidemark.management.internal.status.QuantityFormatter;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** Prints what the dashboard shows on the page of a partition. */
+@Command(
+    name = "partition",
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    description = {
+      "Draws the logs of a partition's replicas, with their lag and recent events.",
+      "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+    })
+public final class PartitionCommand implements Callable<Integer> {
+  @CommandLine.Mixin private DashboardApiClient api;
+
+  @CommandLine.Parameters(index = "0", paramLabel = "TOPIC", description = "The name of the topic.")
+  private String topic;
+
+  @CommandLine.Parameters(
+      index = "1",
+      paramLabel = "PARTITION",
+      description = "The number of the partition, from 0.")
+  private int partition;
+
+  @CommandLine.Option(names = "--json", description = "Prints one line of JSON instead.")
+  private boolean json;
+
+  @Override
+  public Integer call() throws IOException {
+    JsonNode answer =
+        api.request(
+            "GET",
+            "partition?topic=%s&partition=%s"
+                .formatted(DashboardApiClient.encode(topic), partition),
+            "replicas");
+    if (json) {
+      System.out.println(answer);
+    } else {
+      ObjectMapper mapper =
+          new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+      linesOf(mapper.treeToValue(answer, PartitionReport.class)).forEach(System.out::println);
+    }
+    return 0;
+  }
+
+  private static List<String> linesOf(PartitionReport report) {
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "Partition %s of topic '%s': %s in leader epoch %s, ISR %s"
+            .formatted(
+                report.partition(),
+                report.topic(),
+                report.leader() < 0 ? "no leader" : "node " + report.leader() + " leads",
+                report.leaderEpoch(),
+                report.replicas().stream()
+                    .filter(PartitionReport.Replica::inSync)
+                    .map(PartitionReport.Replica::node)
+                    .toList()));
+    lines.add("");
+    lines.addAll(
+        ReplicaLogDrawing.draw(
+            report.replicas().stream().map(it -> logOf(it, report.leader())).toList()));
+    lines.addAll(
+        List.of("", ReplicaLogDrawing.LEGEND, "", "Leader epochs and their start offsets"));
+    report.replicas().forEach(it -> lines.add(epochsOf(it)));
+    lines.addAll(List.of("", "Follower lag"));
+    report.replicas().stream()
+        .filter(it -> it.node() != report.leader())
+        .forEach(it -> lines.add(lagOf(it)));
+    lines.addAll(
+        List.of("", report.events().isEmpty() ? "No recent events" : "Events, newest first"));
+    for (ClusterHistoryEvent event : report.events()) {
+      lines.add(
+          "  %s  %s"
+              .formatted(
+                  Instant.ofEpochMilli(event.timeMs()).truncatedTo(ChronoUnit.SECONDS),
+                  event.text()));
+    }
+    return lines;
+  }
+
+  private static ReplicaLogDrawing.Log logOf(PartitionReport.Replica replica, int leader) {
+    if (replica.endOffset() < 0) {
+      return ReplicaLogDrawing.Log.offline(replica.node());
+    }
+    NavigableMap<Long, Integer> epochs = new TreeMap<>();
+    replica.epochs().forEach(it -> epochs.put(it.startOffset(), it.epoch()));
+    return new ReplicaLogDrawing.Log(
+        replica.node(),
+        replica.failed()
+            ? "log failed"
+            : ReplicaLogDrawing.roleOf(replica.node() == leader, replica.inSync()),
+        replica.startOffset(),
+        replica.highWatermark(),
+        replica.endOffset(),
+        epochs);
+  }
+
+  private static String epochsOf(PartitionReport.Replica replica) {
+    List<String> epochs =
+        replica.epochs().stream()
+            .map(it -> "e%s from %s".formatted(it.epoch(), it.startOffset()))
+            .toList();
+    return "  node %s: %s"
+        .formatted(replica.node(), epochs.isEmpty() ? "-" : String.join(", ", epochs));
+  }
+
+  private static String lagOf(PartitionReport.Replica replica) {
+    if (replica.lagMs() < 0) {
+      return "  node %s: unknown".formatted(replica.node());
+    }
+    return "  node %s: %s, %s"
+        .formatted(
+            replica.node(),
+            replica.lag() < 0
+                ? "no fetch in this leader epoch"
+                : QuantityFormatter.count(replica.lag(), "record"),
+            replica.lagMs() < 2_000
+                ? replica.lagMs() + " ms"
+                : QuantityFormatter.duration(replica.lagMs()));
+  }
+}
