@@ -111,17 +111,6 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- Akka's leveldb journal, native and in Java. -->
-    <dependency>
-      <groupId>org.fusesource.leveldbjni</groupId>
-      <artifactId>leveldbjni-all</artifactId>
-      <version>1.8</version>
-    </dependency>
-    <dependency>
-      <groupId>org.iq80.leveldb</groupId>
-      <artifactId>leveldb</artifactId>
-      <version>0.12</version>
-    </dependency>
   </dependencies>
 
   <build>

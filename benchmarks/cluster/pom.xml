@@ -15,7 +15,6 @@
     <module>workload</module>
     <module>kafka</module>
     <module>jraft</module>
-    <module>ratis</module>
     <module>etcd</module>
   </modules>
 

@@ -12,7 +12,6 @@ import io.tidemark.bench.recovery.CatchUpCommand;
 import io.tidemark.bench.recovery.DamageRepairCommand;
 import io.tidemark.bench.recovery.EntityFailoverCommand;
 import io.tidemark.bench.recovery.FailoverCommand;
-import io.tidemark.bench.recovery.GroupsCommand;
 import io.tidemark.bench.topics.BackupBenchCommand;
 import io.tidemark.bench.topics.CompactionCommand;
 import io.tidemark.bench.topics.EndToEndLatencyCommand;
@@ -59,7 +58,6 @@ import picocli.CommandLine.Command;
       LimitsCommand.class,
       AttackCommand.class,
       EntityFailoverCommand.class,
-      GroupsCommand.class,
       CatchUpCommand.class,
       CompactionCommand.class,
       BackupBenchCommand.class,

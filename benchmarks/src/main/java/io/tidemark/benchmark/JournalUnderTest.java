@@ -9,7 +9,6 @@ import java.util.Map;
 enum JournalUnderTest {
   NOOP("benchmark.noop"),
   MEMORY("akka.persistence.journal.inmem"),
-  LEVELDB("akka.persistence.journal.leveldb"),
   OS("tidemark.journal.os"),
   EACH_COMMIT("tidemark.journal.each-commit");
 
@@ -24,7 +23,6 @@ enum JournalUnderTest {
     return ConfigFactory.parseMap(
             Map.of(
                 "akka.persistence.journal.plugin", plugin,
-                "akka.persistence.journal.leveldb.dir", directory.resolve("leveldb").toString(),
                 "tidemark.storage.directory", directory.resolve("tidemark").toString()))
         .withFallback(
             ConfigFactory.parseString(

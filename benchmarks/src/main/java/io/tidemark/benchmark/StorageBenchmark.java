@@ -98,7 +98,7 @@ public final class StorageBenchmark implements Callable<Integer> {
   }
 
   private void rates() throws Exception {
-    heading("Events per second", "noop", "memory", "leveldb", "os", "each-commit");
+    heading("Events per second", "noop", "memory", "os", "each-commit");
     Map<String, Map<JournalUnderTest, Double>> all = new TreeMap<>();
     for (int bytes : new int[] {100, 64 * 1024}) {
       for (int entities : new int[] {1, 8}) {
@@ -119,12 +119,6 @@ public final class StorageBenchmark implements Callable<Integer> {
     }
     Map<JournalUnderTest, Double> large = all.get("65536/8");
     Map<JournalUnderTest, Double> small = all.get("100/8");
-    ratio(
-        "os to leveldb, 64 KiB, 8 entities",
-        large,
-        JournalUnderTest.OS,
-        JournalUnderTest.LEVELDB,
-        "≥ 8");
     ratio(
         "os to noop, 100 B, 8 entities",
         small,

@@ -43,7 +43,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
       names = "--against",
       split = ",",
       description =
-          "Some of kafka, jraft, ratis and etcd; default: all that can run the workload. For read"
+          "Some of kafka, jraft and etcd; default: all that can run the workload. For read"
               + " also kafka-committing, and for commands jraft-batched")
   private List<String> against;
 

@@ -103,7 +103,6 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
       case "kafka-committing" -> "Kafka, committing";
       case "jraft" -> "JRaft";
       case "jraft-batched" -> "JRaft, batched entries";
-      case "ratis" -> "Ratis";
       case "etcd" -> "etcd";
       case "r2dbc" -> "PostgreSQL";
       default -> throw new IllegalArgumentException("unknown contestant '" + contestant + "'");

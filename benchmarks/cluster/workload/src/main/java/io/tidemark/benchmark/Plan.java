@@ -41,7 +41,7 @@ public final class Plan {
     /** The contestants that can run it. */
     List<String> peers() {
       return switch (this) {
-        case THROUGHPUT, LATENCY -> List.of("kafka", "jraft", "ratis");
+        case THROUGHPUT, LATENCY -> List.of("kafka", "jraft");
         case READ, TRANSACTIONS -> List.of("kafka");
         case COMMANDS, ORDERS, QUERIES -> List.of("jraft");
         case PUTS, GETS -> List.of("etcd");
