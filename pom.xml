@@ -26,6 +26,7 @@
     <module>cluster-config</module>
     <module>machines</module>
     <module>entities</module>
+    <module>migration</module>
     <module>kafka-protocol</module>
     <module>s3</module>
     <module>tools</module>
@@ -155,6 +156,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-entities</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-migration</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

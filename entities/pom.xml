@@ -29,6 +29,24 @@
     </dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- A persistent actor and assertions for the tests of the journal migration. -->
+            <id>fixtures</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+
   <profiles>
     <profile>
       <id>tests</id>
@@ -95,39 +113,6 @@
         <dependency>
           <groupId>com.h2database</groupId>
           <artifactId>h2</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <!-- The journals that tests compare with, and migrate from. -->
-        <!-- akka -->
-        <dependency>
-          <groupId>com.lightbend.akka</groupId>
-          <artifactId>akka-persistence-r2dbc_${scala.binary}</artifactId>
-          <version>1.1.2</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>com.lightbend.akka</groupId>
-          <artifactId>akka-projection-r2dbc_${scala.binary}</artifactId>
-          <version>${akka.projection.version}</version>
-          <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <groupId>com.lightbend.akka</groupId>
-              <artifactId>akka-projection-grpc_${scala.binary}</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-        <!-- /akka -->
-        <dependency>
-          <groupId>com.lightbend.akka</groupId>
-          <artifactId>akka-persistence-jdbc_${scala.binary}</artifactId>
-          <version>${akka.jdbc.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.postgresql</groupId>
-          <artifactId>postgresql</artifactId>
-          <version>42.7.15</version>
           <scope>test</scope>
         </dependency>
         <dependency>

@@ -22,8 +22,10 @@ enum JournalUnderTest {
   Config config(Path directory) {
     return ConfigFactory.parseMap(
             Map.of(
-                "akka.persistence.journal.plugin", plugin,
-                "tidemark.storage.directory", directory.resolve("tidemark").toString()))
+                "akka.persistence.journal.plugin",
+                plugin,
+                "tidemark.storage.directory",
+                directory.resolve("tidemark").toString()))
         .withFallback(
             ConfigFactory.parseString(
                 """

@@ -12,6 +12,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.actor.typed.ActorSystem;
 import akka.persistence.journal.Tagged;
 import akka.persistence.query.Offset;
+import akka.persistence.state.DurableStateStoreRegistry;
+import akka.persistence.state.javadsl.DurableStateUpdateStore;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
@@ -87,7 +91,6 @@ final class FrozenApplication {
   private final boolean isWriter;
   private final TidemarkAdmin admin;
   private final ProducerSettings<String, String> producing;
-  private final AnyJournal journal;
   private final MachineSet<Append, String> texts;
   private final ReplicatedMap<Values> values;
   private final ReplicatedMap<Long> tokens;
@@ -100,7 +103,6 @@ final class FrozenApplication {
     producing =
         ProducerSettings.create(
             Tidemark.get(node).client(), Serializer.string(), Serializer.string());
-    journal = AnyJournal.tidemark(() -> node, "tidemark.entities");
     Machines machines = Machines.get(node);
     texts =
         machines.init(
@@ -217,7 +219,7 @@ final class FrozenApplication {
 
   private void checkMachines() {
     assertEquals(4 * LARGE.length(), result(texts.refFor("large").ask(new Append(""))));
-    assertEquals(List.of("large"), journal.all(texts.list("large")));
+    assertEquals(List.of("large"), all(texts.list("large")));
     assertEquals(5, result(texts.refFor("keyed").ask(new Append("first"), "key")));
     result(texts.refFor("keyed").ask(new Append("second")));
     publishMachines();
@@ -235,27 +237,41 @@ final class FrozenApplication {
     awaitText(texts, "call", "fetched");
     awaitText(texts, "delivered", "once");
 
-    assertEquals(List.of("kept"), journal.all(values.keys("")));
+    assertEquals(List.of("kept"), all(values.keys("")));
     assertEquals(VALUES, result(values.get("kept")).orElseThrow().value());
     assertTrue(acquire() > result(tokens.get("lock")).orElseThrow().value());
   }
 
   private void writeEntities() {
     publishEntities();
-    journal.notebook("Note|a").write("1", new Tagged("2", Set.of("tag")));
-    journal.notebook("Other|b").write("1", "2").save(LARGE.repeat(4)).delete(2).write("3");
-    result(journal.states().upsertObject("State|c", 1, "value", ""));
+    notebook("Note|a").write("1", new Tagged("2", Set.of("tag")));
+    notebook("Other|b").write("1", "2").save(LARGE.repeat(4)).delete(2).write("3");
+    result(states().upsertObject("State|c", 1, "value", ""));
     awaitMessages(kit, "of-entities", 2);
     compact("__journal");
   }
 
+  private Notebook notebook(String id) {
+    return Notebook.of(node, id, "", "");
+  }
+
+  @SuppressWarnings("unchecked")
+  private DurableStateUpdateStore<Object> states() {
+    return DurableStateStoreRegistry.get(node)
+        .getDurableStateStoreFor(DurableStateUpdateStore.class, ReplicatedJournal.STATE_STORE);
+  }
+
+  private <T> List<T> all(Source<T, ?> source) {
+    return result(source.runWith(Sink.seq(), node));
+  }
+
   private void checkEntities() {
-    assertEquals(List.of("1", "2"), journal.notebook("Note|a").write("3").recovered());
-    assertTrue(List.of(LARGE.repeat(4), "3").equals(journal.notebook("Other|b").recovered()));
-    assertEquals(Optional.of("value"), result(journal.states().getObject("State|c")).value());
+    assertEquals(List.of("1", "2"), notebook("Note|a").write("3").recovered());
+    assertTrue(List.of(LARGE.repeat(4), "3").equals(notebook("Other|b").recovered()));
+    assertEquals(Optional.of("value"), result(states().getObject("State|c")).value());
     assertEquals(
         List.of("2"),
-        journal.all(
+        all(
             JournalQueries.get(node)
                 .currentEventsByTag("tag", Offset.noOffset())
                 .map(it -> it.event())));

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** A classic persistent actor that stores whatever it is given, and the way to call it. */
-record Notebook(ActorRef actor, CompletionStage<Throwable> recoveryFailure) {
+public record Notebook(ActorRef actor, CompletionStage<Throwable> recoveryFailure) {
   private record Write(List<Object> events) {}
 
   private record Save(Object snapshot) {}
@@ -58,7 +58,7 @@ record Notebook(ActorRef actor, CompletionStage<Throwable> recoveryFailure) {
     return of(SharedNode.system, id, "", "");
   }
 
-  static Notebook of(ActorSystem<?> system, String id, String journal, String snapshots) {
+  public static Notebook of(ActorSystem<?> system, String id, String journal, String snapshots) {
     CompletableFuture<Throwable> failure = new CompletableFuture<>();
     return new Notebook(
         ((ExtendedActorSystem) system.classicSystem())
@@ -69,16 +69,16 @@ record Notebook(ActorRef actor, CompletionStage<Throwable> recoveryFailure) {
   }
 
   /** One atomic write. */
-  CompletionStage<Object> writeAsync(Object... events) {
+  public CompletionStage<Object> writeAsync(Object... events) {
     return ask(new Write(List.of(events)));
   }
 
-  Notebook write(Object... events) {
+  public Notebook write(Object... events) {
     SharedNode.result(writeAsync(events));
     return this;
   }
 
-  Notebook save(Object snapshot) {
+  public Notebook save(Object snapshot) {
     SharedNode.result(saveAsync(snapshot));
     return this;
   }
@@ -87,13 +87,13 @@ record Notebook(ActorRef actor, CompletionStage<Throwable> recoveryFailure) {
     return ask(new Save(snapshot));
   }
 
-  Notebook delete(long to) {
+  public Notebook delete(long to) {
     SharedNode.result(ask(new Delete(to)));
     return this;
   }
 
   /** The snapshot and the events that it has recovered. */
-  List<?> recovered() {
+  public List<?> recovered() {
     return (List<?>) SharedNode.result(ask("recovered"));
   }
 

@@ -138,7 +138,9 @@ class ReplicatedJournalTest {
   @Test
   void the_past_of_an_entity_that_began_with_a_snapshot_begins_with_it() {
     Notebook.of("seeded").save("A");
-    Notebook.of(SharedNode.system, "imported", "inmem", "").write("a").save("A");
+    Notebook.of(SharedNode.system, "imported", "akka.persistence.journal.inmem", "")
+        .write("a")
+        .save("A");
 
     for (String id : List.of("seeded", "imported")) {
       assertEquals("A", result(journal.stateAt(id, Instant.MAX, "", String::concat)));

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /**
  * One node with the replicated journal, for all test classes. Each test has entities of its own.
  */
-final class SharedNode implements BeforeAllCallback {
+public final class SharedNode implements BeforeAllCallback {
   static final String SETTINGS =
       """
       include required(classpath("tidemark-journal.conf"))
@@ -37,20 +37,6 @@ final class SharedNode implements BeforeAllCallback {
       akka.projection.jdbc.blocking-jdbc-dispatcher.thread-pool-executor.fixed-pool-size = 2
       akka.projection.restart-backoff { min-backoff = 10 ms, max-backoff = 100 ms }
       old = ${tidemark.entities} { partitions = 1 }
-      brief = ${old}
-      left = ${old}
-      ahead = ${old}
-      behind = ${old}
-      retired = ${old}
-      adopted = ${old}
-      entered = ${old}
-      leaving = ${old}
-      first = ${old}
-      second = ${old}
-      third = ${old}
-      stray = ${old}
-      occupied = ${old}
-      inmem = ${akka.persistence.journal.inmem} { class = "io.tidemark.entities.MigrationTest$OldJournal" }
       tidemark.entities.journal {
         event-adapters.twice = "io.tidemark.entities.Notebook$Twice"
         event-adapter-bindings."java.lang.Long" = twice
@@ -91,7 +77,7 @@ final class SharedNode implements BeforeAllCallback {
     return system;
   }
 
-  static <T> T result(CompletionStage<T> stage) {
+  public static <T> T result(CompletionStage<T> stage) {
     return stage.toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
   }
 
@@ -99,17 +85,17 @@ final class SharedNode implements BeforeAllCallback {
     return result(source.runWith(Sink.seq(), system));
   }
 
-  static Throwable failureOf(CompletionStage<?> stage) {
+  public static Throwable failureOf(CompletionStage<?> stage) {
     return assertThrows(CompletionException.class, () -> result(stage)).getCause();
   }
 
-  static void assertSays(Throwable failure, String... parts) {
+  public static void assertSays(Throwable failure, String... parts) {
     for (String part : parts) {
       assertTrue(failure.getMessage().contains(part), failure::toString);
     }
   }
 
-  static List<String> awaitMessages(TidemarkTestKit nodes, String topic, int count) {
+  public static List<String> awaitMessages(TidemarkTestKit nodes, String topic, int count) {
     return await()
         .atMost(Duration.ofSeconds(90))
         .until(

@@ -1,4 +1,4 @@
-package io.tidemark.entities;
+package io.tidemark.migration;
 
 import static io.tidemark.entities.SharedNode.result;
 
@@ -14,7 +14,7 @@ import akka.persistence.state.javadsl.DurableStateUpdateStore;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.migration.JournalMigration;
+import io.tidemark.entities.Notebook;
 import io.tidemark.migration.JournalMigration.Options;
 import io.tidemark.migration.JournalMigration.Plugins;
 import io.tidemark.migration.JournalMigration.Risk;

@@ -1,4 +1,4 @@
-package io.tidemark.entities;
+package io.tidemark.migration;
 
 import static io.tidemark.entities.SharedNode.assertSays;
 import static io.tidemark.entities.SharedNode.failureOf;
@@ -12,14 +12,22 @@ import akka.persistence.journal.inmem.InmemJournal;
 import akka.persistence.query.Offset;
 import akka.persistence.query.PersistenceQuery;
 import akka.persistence.query.typed.EventEnvelope;
+import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
-import io.tidemark.migration.JournalMigration;
+import io.tidemark.entities.JournalProjection;
+import io.tidemark.entities.JournalQueries;
+import io.tidemark.entities.Notebook;
+import io.tidemark.entities.Outbox;
+import io.tidemark.entities.ReplicatedJournal;
+import io.tidemark.entities.SharedNode;
+import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.migration.JournalMigration.Plugins;
 import io.tidemark.migration.JournalMigration.Progress;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -35,14 +43,36 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import scala.runtime.BoxedUnit;
 
 /**
  * Migrations from a plugin whose storage is unknown. {@link ReferenceJournalsTest} has the others.
  */
-@ExtendWith(SharedNode.class)
 class MigrationTest {
+  private static final String SETTINGS =
+      """
+      include required(classpath("tidemark-journal.conf"))
+      old = ${tidemark.entities} { partitions = 1 }
+      brief = ${old}
+      left = ${old}
+      ahead = ${old}
+      behind = ${old}
+      retired = ${old}
+      adopted = ${old}
+      entered = ${old}
+      leaving = ${old}
+      first = ${old}
+      second = ${old}
+      third = ${old}
+      stray = ${old}
+      occupied = ${old}
+      inmem = ${akka.persistence.journal.inmem} { class = "io.tidemark.migration.MigrationTest$OldJournal" }
+      """;
+
+  @RegisterExtension
+  static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode().withSettings(SETTINGS);
+
   private static final Plugins OLD = new Plugins("inmem", "unused", "old.snapshot-store");
 
   /** Each runs once, before an entity's next replay. */
@@ -59,18 +89,26 @@ class MigrationTest {
     }
   }
 
+  private static <T> List<T> all(Source<T, ?> source) {
+    return result(source.runWith(Sink.seq(), TIDEMARK.node(1)));
+  }
+
+  private static Notebook migrated(String id) {
+    return Notebook.of(TIDEMARK.node(1), id, "", "");
+  }
+
   private static Notebook old(String id) {
-    return Notebook.of(SharedNode.system, id, OLD.journal(), OLD.snapshotStore());
+    return Notebook.of(TIDEMARK.node(1), id, OLD.journal(), OLD.snapshotStore());
   }
 
   private static CompletionStage<Progress> migrate(String id, Consumer<Progress> listener) {
     return JournalMigration.run(
-        SharedNode.system, OLD, Plugins.TIDEMARK, Source.single(id), Set.of(), listener);
+        TIDEMARK.node(1), OLD, Plugins.TIDEMARK, Source.single(id), Set.of(), listener);
   }
 
   private static List<Object> bySlices(String plugin, String type) {
-    return SharedNode.all(
-        PersistenceQuery.get(SharedNode.system)
+    return all(
+        PersistenceQuery.get(TIDEMARK.node(1))
             .getReadJournalFor(JournalQueries.class, plugin)
             .currentEventsBySlices(type, 0, 1023, Offset.noOffset())
             .map(it -> it.event()));
@@ -86,7 +124,7 @@ class MigrationTest {
 
     assertEquals(2, result(migrate("Retained|a", it -> {})).copiedEvents());
 
-    assertEquals(List.of("all", "last"), Notebook.of("Retained|a").recovered());
+    assertEquals(List.of("all", "last"), migrated("Retained|a").recovered());
   }
 
   @Test
@@ -94,10 +132,10 @@ class MigrationTest {
     old("Emptied|a").write(1, 2, 3).save("all").delete(3);
 
     result(migrate("Emptied|a", it -> {}));
-    Notebook.of("Emptied|a").write(4);
+    migrated("Emptied|a").write(4);
 
     assertEquals(List.of(4), bySlices(JournalQueries.IDENTIFIER, "Emptied"));
-    assertEquals(List.of("all", 4), Notebook.of("Emptied|a").recovered());
+    assertEquals(List.of("all", 4), migrated("Emptied|a").recovered());
   }
 
   @Test
@@ -129,30 +167,24 @@ class MigrationTest {
     ids.forEach(it -> old(it).write(1));
     result(migrate("Again|purged", it -> {}));
 
-    result(ReplicatedJournal.get(SharedNode.system).purge("Again|purged"));
+    result(ReplicatedJournal.get(TIDEMARK.node(1)).purge("Again|purged"));
     result(migrate("Again|later", it -> {}));
 
     failureOf(
         JournalMigration.run(
-            SharedNode.system, OLD, Plugins.TIDEMARK, Source.from(ids), Set.of(), it -> {}));
+            TIDEMARK.node(1), OLD, Plugins.TIDEMARK, Source.from(ids), Set.of(), it -> {}));
 
-    assertEquals(List.of(), Notebook.of("Again|purged").recovered());
+    assertEquals(List.of(), migrated("Again|purged").recovered());
   }
 
   @Test
   void a_run_after_the_finish_undoes_no_purge_snapshot_or_deletion_and_closes_nothing() {
-    AnyJournal old = AnyJournal.tidemark(() -> SharedNode.system, "retired");
+    AnyJournal old = AnyJournal.tidemark(() -> TIDEMARK.node(1), "retired");
     AnyJournal own = AnyJournal.tidemark(old.node(), "adopted");
     List.of("purged", "retained", "cleaned").forEach(it -> old.notebook(it).write(1, 2));
     result(old.migrationTo(own).finish());
-    result(
-        ReplicatedJournal.get(own.system(), "adopted")
-            .stores()
-            .call(it -> it.events().purge("purged")));
-    result(
-        ReplicatedJournal.get(own.system(), "retired")
-            .stores()
-            .call(it -> it.events().purge("cleaned")));
+    result(JournalStores.of(own.system(), "adopted").call(it -> it.events().purge("purged")));
+    result(JournalStores.of(own.system(), "retired").call(it -> it.events().purge("cleaned")));
     own.notebook("retained").save("all").delete(1);
     own.notebook("new").save("only");
 
@@ -166,7 +198,7 @@ class MigrationTest {
 
   @Test
   void no_entity_recovers_from_an_unfinished_copy_or_from_the_journal_that_was_left() {
-    AnyJournal old = AnyJournal.tidemark(() -> SharedNode.system, "ahead");
+    AnyJournal old = AnyJournal.tidemark(() -> TIDEMARK.node(1), "ahead");
     AnyJournal own = AnyJournal.tidemark(old.node(), "behind");
     var options = JournalMigration.Options.of(Set.of());
     old.notebook("a").write(1);
@@ -184,7 +216,7 @@ class MigrationTest {
 
   @Test
   void a_late_run_does_not_open_a_journal_whose_entities_have_moved_on() {
-    AnyJournal first = AnyJournal.tidemark(() -> SharedNode.system, "first");
+    AnyJournal first = AnyJournal.tidemark(() -> TIDEMARK.node(1), "first");
     AnyJournal second = AnyJournal.tidemark(first.node(), "second");
     AnyJournal third = AnyJournal.tidemark(first.node(), "third");
     first.notebook("a").write(1);
@@ -197,7 +229,7 @@ class MigrationTest {
 
   @Test
   void a_run_that_other_entities_in_the_target_will_fail_copies_nothing() {
-    AnyJournal stray = AnyJournal.tidemark(() -> SharedNode.system, "stray");
+    AnyJournal stray = AnyJournal.tidemark(() -> TIDEMARK.node(1), "stray");
     AnyJournal own = AnyJournal.tidemark(stray.node(), "occupied");
     stray.notebook("a").write(1);
     own.notebook("b").write(2);
@@ -209,23 +241,22 @@ class MigrationTest {
   @Test
   void an_entity_that_the_target_has_written_stays_as_it_is() {
     old("Twin|a").write(1, 2, 3).delete(2);
-    Notebook.of("Twin|a").write("own");
+    migrated("Twin|a").write("own");
 
     assertSays(failureOf(migrate("Twin|a", it -> {})), "Twin|a", "another event");
-    assertEquals(List.of("own"), Notebook.of("Twin|a").recovered());
+    assertEquals(List.of("own"), migrated("Twin|a").recovered());
   }
 
   @Test
   void a_snapshot_that_comes_and_goes_between_two_listings_is_not_taken_as_proven() {
-    AnyJournal source = new AnyJournal(() -> SharedNode.system, OLD, "");
+    AnyJournal source = new AnyJournal(() -> TIDEMARK.node(1), OLD, "");
     old("Brief|a").write(1);
     old("Brief|b").write(1);
     var ids = new TreeSet<>(Set.of("Brief|a", "Brief|b"));
-    var options =
-        new JournalMigration.Options(Optional.of(ids), Set.of(), Set.of(), Set.of(), Set.of());
+    var options = JournalMigration.Options.of(Set.of()).withPersistenceIds(ids);
     var migration =
         JournalMigration.of(
-            SharedNode.system,
+            TIDEMARK.node(1),
             OLD,
             new Plugins("brief.journal", "brief.query", "brief.snapshot-store"),
             options,
@@ -244,12 +275,12 @@ class MigrationTest {
   @Test
   void another_plugin_can_be_the_target() {
     // The outboxes of other tests would be behind.
-    AnyJournal own = AnyJournal.tidemark(() -> SharedNode.system, "leaving");
+    AnyJournal own = AnyJournal.tidemark(() -> TIDEMARK.node(1), "leaving");
     own.notebook("Leaving|a").write(1, 2).save("two").write(3).delete(2);
 
     result(
         JournalMigration.run(
-            SharedNode.system, own.plugins(), OLD, Source.single("Leaving|a"), Set.of(), it -> {}));
+            TIDEMARK.node(1), own.plugins(), OLD, Source.single("Leaving|a"), Set.of(), it -> {}));
 
     assertEquals(List.of("two", 3), old("Leaving|a").recovered());
   }
@@ -259,30 +290,30 @@ class MigrationTest {
   void outboxes_projections_and_queries_continue_after_the_migrated_events() {
     old("Moved|a").write("old", "large".repeat(120_000));
     result(migrate("Moved|a", it -> {}));
-    Notebook.of("Moved|a").write("new");
+    migrated("Moved|a").write("new");
     List<String> handled = new CopyOnWriteArrayList<>();
     var producer =
-        ProducerSettings.create(SharedNode.kit.client(), Serializer.string(), Serializer.string());
-    result(SharedNode.kit.client().ensureTopic(NewTopic.of("moved", 1, 1)));
+        ProducerSettings.create(TIDEMARK.client(), Serializer.string(), Serializer.string());
+    result(TIDEMARK.client().ensureTopic(NewTopic.of("moved", 1, 1)));
 
     Outbox outbox =
         Outbox.<String, String, String>start(
-            SharedNode.system,
+            TIDEMARK.node(1),
             "moved",
             "Moved",
             producer,
             it -> List.of(new ProducerRecord<>("moved", "", it.event())));
     var projection =
         JournalProjection.<String>start(
-            SharedNode.system,
+            TIDEMARK.node(1),
             JournalQueries.AFTER_MIGRATION,
             "moved",
             "Moved",
             it -> CompletableFuture.completedFuture(handled.add(it.event())));
 
-    assertEquals(List.of("new"), SharedNode.awaitMessages(SharedNode.kit, "moved", 1));
+    assertEquals(List.of("new"), SharedNode.awaitMessages(TIDEMARK, "moved", 1));
     outbox.stop();
-    result(Outbox.remove(SharedNode.system, "moved"));
+    result(Outbox.remove(TIDEMARK.node(1), "moved"));
     result(projection.awaitEventsOf("Moved|a", Duration.ofSeconds(60)));
     assertEquals(List.of("new"), handled);
     assertEquals(List.of("new"), bySlices(JournalQueries.AFTER_MIGRATION, "Moved"));
@@ -292,7 +323,7 @@ class MigrationTest {
   @Test
   @Tag("long")
   void the_way_back_waits_for_outboxes_and_projections() {
-    AnyJournal own = AnyJournal.tidemark(() -> SharedNode.system, "left");
+    AnyJournal own = AnyJournal.tidemark(() -> TIDEMARK.node(1), "left");
     var migration =
         own.migrationTo(
             AnyJournal.tidemark(own.node(), "entered"), JournalMigration.Options.of(Set.of()));
@@ -308,8 +339,7 @@ class MigrationTest {
             "left",
             "mail",
             "Cart",
-            ProducerSettings.create(
-                SharedNode.kit.client(), Serializer.string(), Serializer.string()),
+            ProducerSettings.create(TIDEMARK.client(), Serializer.string(), Serializer.string()),
             it -> {
               published.complete(true);
               result(handler.apply(it));

@@ -8,6 +8,7 @@ import io.tidemark.cluster.internal.journal.JournalRecord;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.cluster.internal.journal.state.JournalState;
 import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.query.QueryPosition;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -15,7 +16,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -24,12 +24,6 @@ import java.util.function.Predicate;
  */
 public final class ProjectionAndOutboxOffsets {
   private static final String OUTBOX = JournalState.HOLDS + GroupRequestRules.OUTBOX_PREFIX;
-
-  /** Reads a projection's stored offset. */
-  public interface Format {
-    /** The result says whether the projection has passed an offset of a partition. */
-    BiPredicate<Integer, Long> read(ByteBuffer stored);
-  }
 
   private record PartitionOffset(int partition, long offset) {}
 
@@ -70,12 +64,12 @@ public final class ProjectionAndOutboxOffsets {
 
   /** Whether each one has handled all its events, by name. */
   Map<String, Boolean> areAtEnd(
-      Format format, Predicate<String> isCopied, Function<String, GroupDescription> groups) {
+      Predicate<String> isCopied, Function<String, GroupDescription> groups) {
     lastEvents.keySet().removeIf(it -> !isCopied.test(it.persistenceId()));
     Map<String, Boolean> all = new TreeMap<>();
     projections.forEach(
         (name, state) -> {
-          BiPredicate<Integer, Long> hasPassed = format.read(state.value().orElseThrow().bytes());
+          QueryPosition position = QueryPosition.fromBytes(state.value().orElseThrow().bytes());
           all.put(
               name,
               lastEvents.entrySet().stream()
@@ -85,7 +79,7 @@ public final class ProjectionAndOutboxOffsets {
                               .tag()
                               .equals(JournalStores.PROJECTION_PREFIX + it.getKey().entityType()))
                   .allMatch(
-                      it -> hasPassed.test(it.getValue().partition(), it.getValue().offset())));
+                      it -> position.isAfter(it.getValue().partition(), it.getValue().offset())));
         });
     for (String key : outboxes) {
       // An outbox also commits its way past the events of other types.

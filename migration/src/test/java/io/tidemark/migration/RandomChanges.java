@@ -1,11 +1,11 @@
-package io.tidemark.entities;
+package io.tidemark.migration;
 
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
 
 import akka.persistence.SnapshotMetadata;
 import akka.persistence.journal.Tagged;
-import io.tidemark.migration.JournalMigration;
+import io.tidemark.entities.Notebook;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

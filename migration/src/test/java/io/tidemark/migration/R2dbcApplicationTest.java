@@ -1,5 +1,5 @@
 // <!-- akka -->
-package io.tidemark.entities;
+package io.tidemark.migration;
 
 import static io.tidemark.entities.SharedNode.result;
 import static org.awaitility.Awaitility.await;
@@ -27,8 +27,8 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.entities.JournalQueries;
 import io.tidemark.migration.JournalMigration.Plugins;
-import io.tidemark.migration.MigrationCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.tidemark.entities;
+package io.tidemark.migration;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -11,7 +11,6 @@ import io.tidemark.migration.internal.RecoveryVerifier.Proven;
 import io.tidemark.migration.internal.journal.EntityFingerprint;
 import io.tidemark.migration.internal.journal.GenericPluginJournal;
 import io.tidemark.migration.internal.journal.MigrationErrors;
-import io.tidemark.migration.internal.journal.ProjectionAndOutboxOffsets;
 import io.tidemark.migration.internal.journal.StoredJournal;
 import io.tidemark.migration.internal.journal.TidemarkJournal;
 import io.tidemark.migration.internal.sql.JdbcJournal;
@@ -63,7 +62,6 @@ public final class MigrationRunner {
       boolean lacksSnapshot) {}
 
   private final MigrationPlan plan;
-  private final ProjectionAndOutboxOffsets.Format offsets;
   private final Consumer<Counts> listener;
   private final StoredJournal source;
   private final StoredJournal target;
@@ -82,12 +80,7 @@ public final class MigrationRunner {
   private final AtomicLong copied = new AtomicLong();
   private Counts counts = new Counts(0, 0, 0, 0, 0, 0);
 
-  public MigrationRunner(
-      ActorSystem<?> system,
-      MigrationPlan plan,
-      ProjectionAndOutboxOffsets.Format offsets,
-      Consumer<Counts> listener) {
-    this.offsets = offsets;
+  public MigrationRunner(ActorSystem<?> system, MigrationPlan plan, Consumer<Counts> listener) {
     this.plan = plan;
     this.listener = listener;
     source = plan.openSource(system);
@@ -210,7 +203,7 @@ public final class MigrationRunner {
 
   private Map<String, Boolean> projections() {
     if (source instanceof TidemarkJournal own) {
-      return own.projections(offsets, id -> plan.ids().map(it -> it.contains(id)).orElse(true));
+      return own.projections(id -> plan.ids().map(it -> it.contains(id)).orElse(true));
     }
     return source instanceof SqlJournal tables ? tables.projections() : Map.of();
   }

@@ -119,10 +119,9 @@ public final class TidemarkJournal implements StoredJournal {
   }
 
   /** Whether each outbox and projection was at its end in the last {@link #versions}, by name. */
-  public Map<String, Boolean> projections(
-      ProjectionAndOutboxOffsets.Format format, Predicate<String> isCopied) {
+  public Map<String, Boolean> projections(Predicate<String> isCopied) {
     return readers.areAtEnd(
-        format, isCopied, group -> await(it -> it.client().admin().describeGroup(group)));
+        isCopied, group -> await(it -> it.client().admin().describeGroup(group)));
   }
 
   private void note(

@@ -1,4 +1,4 @@
-package io.tidemark.entities;
+package io.tidemark.migration;
 
 import static io.tidemark.entities.SharedNode.assertSays;
 import static io.tidemark.entities.SharedNode.failureOf;
@@ -8,7 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.persistence.journal.Tagged;
-import io.tidemark.migration.JournalMigration;
+import io.tidemark.entities.Notebook;
+import io.tidemark.entities.ReplicatedJournal;
 import io.tidemark.migration.JournalMigration.Options;
 import io.tidemark.migration.JournalMigration.Plugins;
 import io.tidemark.migration.JournalMigration.Progress;
@@ -311,7 +312,7 @@ class ReferenceJournalsTest {
     result(old.migrationTo(own).catchUp());
     old.notebook("b").write(1);
 
-    var some = new Options(Optional.of(Set.of("a")), Set.of(), Set.of(), Set.of(), Set.of());
+    var some = Options.of(Set.of()).withPersistenceIds(Set.of("a"));
     result(
         JournalMigration.of(old.system(), old.plugins(), own.plugins(), some, it -> {}).finish());
 
@@ -405,8 +406,7 @@ class ReferenceJournalsTest {
                       old.system(),
                       old.plugins(),
                       own.plugins(),
-                      new Options(
-                          Optional.empty(), Set.of(), Set.of(), names, Set.of(Risk.values())),
+                      Options.of(Set.of()).withIgnoredProjections(names).accepting(Risk.values()),
                       it -> {})
                   .finish();
 

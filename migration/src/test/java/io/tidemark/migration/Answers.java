@@ -1,4 +1,4 @@
-package io.tidemark.entities;
+package io.tidemark.migration;
 
 import static io.tidemark.entities.SharedNode.result;
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -1,4 +1,4 @@
-package io.tidemark.backups;
+package io.tidemark.entities;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -14,8 +14,6 @@ import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.entities.JournalProjection;
-import io.tidemark.entities.Outbox;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineRef;
 import io.tidemark.machine.MachineType;

@@ -2,6 +2,7 @@ package io.tidemark.migration;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
+import akka.annotation.ApiMayChange;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.internal.FailureCauses;
@@ -31,9 +32,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The command line of {@link JournalMigration}. Start it in place of the application, with its
- * class path and its configuration. The process is then that node of the cluster.
+ * Runs a {@link JournalMigration} from the command line.
+ *
+ * <p>Start it in place of the application, with the class path, configuration and data directory of
+ * one of the new nodes. The process joins the cluster as that node. Run the copy on one node, and
+ * pass the single argument {@code serve} on all other nodes. Without arguments, the command prints
+ * its options.
  */
+@ApiMayChange
 public final class MigrationCommand {
   private static final String USAGE =
       """
@@ -70,14 +76,17 @@ public final class MigrationCommand {
   }
 
   /**
-   * Ends with 0 when both journals are equal, with 1 after a failure, and with 2 for wrong
-   * arguments.
+   * Runs the command and exits the JVM. The exit code is 0 if both journals are equal, 1 after a
+   * failure, and 2 for invalid arguments.
+   *
+   * @param args the source, the target and the options, such as {@code r2dbc tidemark
+   *     --projections=none}
    */
   public static void main(String[] args) {
     System.exit(run(List.of(args), ConfigFactory.load(), System.out));
   }
 
-  public static int run(List<String> args, Config config, PrintStream out) {
+  static int run(List<String> args, Config config, PrintStream out) {
     if (args.equals(List.of("serve"))) {
       start(config).getWhenTerminated().toCompletableFuture().join();
       return 0;
@@ -135,17 +144,19 @@ public final class MigrationCommand {
     valuesOf("--projections=").forEach(it -> projections.addAll(List.of(it.split(",", -1))));
     projections.remove("none");
     Options chosen =
-        new Options(
-            valuesOf("@").isEmpty() ? Optional.empty() : Optional.of(ids),
-            valuesOf("--tag="),
-            projections,
-            valuesOf("--ignore-projection="),
-            Stream.of(Risk.values())
-                .filter(
-                    it ->
-                        options.contains(
-                            "--" + it.name().toLowerCase(Locale.ROOT).replace('_', '-')))
-                .collect(Collectors.toSet()));
+        Options.of(projections)
+            .withTags(valuesOf("--tag="))
+            .withIgnoredProjections(valuesOf("--ignore-projection="))
+            .accepting(
+                Stream.of(Risk.values())
+                    .filter(
+                        it ->
+                            options.contains(
+                                "--" + it.name().toLowerCase(Locale.ROOT).replace('_', '-')))
+                    .toArray(Risk[]::new));
+    if (!valuesOf("@").isEmpty()) {
+      chosen = chosen.withPersistenceIds(ids);
+    }
     JournalMigration migration = JournalMigration.of(system, from, to, chosen, this::show);
     out.println("Waiting for the cluster's nodes");
     Tidemark.get(system).whenReady().toCompletableFuture().join();
@@ -156,7 +167,7 @@ public final class MigrationCommand {
                 all.entities(), all.events(), all.snapshots(), all.states(), all.copiedEvents())
         + (migration.isPartial()
             ? "This source gives no durable states, and only the tags %s.%n"
-                .formatted(chosen.tags())
+                .formatted(valuesOf("--tag="))
             : "")
         + "Projections that have handled all their events: %s. Any other one may lack some."
             .formatted(all.projections());
