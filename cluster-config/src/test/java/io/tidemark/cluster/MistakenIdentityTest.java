@@ -1,13 +1,11 @@
-package io.tidemark.testkit;
+package io.tidemark.cluster;
 
-import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.io.IOException;
@@ -17,6 +15,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -82,5 +82,9 @@ class MistakenIdentityTest {
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
         .until(() -> failures.current().toString().contains("meta.properties"));
+  }
+
+  private static <T> T await(CompletionStage<T> stage) {
+    return stage.toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
   }
 }
