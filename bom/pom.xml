@@ -81,7 +81,7 @@
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>
-        <artifactId>tidemark-scaladsl</artifactId>
+        <artifactId>tidemark-scaladsl_2.13</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

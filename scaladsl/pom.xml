@@ -8,7 +8,7 @@
     <artifactId>tidemark</artifactId>
     <version>${revision}</version>
   </parent>
-  <artifactId>tidemark-scaladsl</artifactId>
+  <artifactId>tidemark-scaladsl_2.13</artifactId>
   <name>Tidemark for Scala</name>
   <description>Streams, administration, state machines and recipes with Scala's types</description>
 

@@ -32,7 +32,7 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-scaladsl</artifactId>
+      <artifactId>tidemark-scaladsl_2.13</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -28,7 +28,7 @@ class BomTest {
     Set<String> modules = find("pom.xml", "<module>([\\w-]+)<");
     modules.removeAll(Set.of("tools", "benchmarks", "simulator", "system-tests"));
 
-    assertEquals(modules, find("bom/pom.xml", "<artifactId>tidemark-([\\w-]+)<"));
+    assertEquals(modules, find("bom/pom.xml", "<artifactId>tidemark-([a-z0-9-]+)(?:_2\\.13)?<"));
   }
 
   @ParameterizedTest

@@ -55,7 +55,8 @@ public final class JsonMappers {
       if (name.startsWith("scala.") && ScalaSupport.FOUND.isEmpty()) {
         throw new IllegalArgumentException(
             name
-                + " needs Jackson's Scala module. Add the dependency tidemark-scaladsl, or register"
+                + " needs Jackson's Scala module. Add the dependency tidemark-scaladsl_2.13"
+                + " (or _3), or register"
                 + " DefaultScalaModule in an ObjectMapper for Serializer.json and Deserializer.json");
       }
       return serializer;
