@@ -21,18 +21,26 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Takes a backup before a topic is deleted, because its uploads end then. The broker repeats the
- * request until the topic is gone, and each repetition makes a step.
+ * Delays the deletion of a topic until its last records are in a backup. Uploads stop when a topic
+ * is deleted, so an accidental deletion would otherwise lose everything since the previous backup.
  *
- * <p>Invariant: the topic is deleted only when a complete backup has its last records.
+ * <p>The active controller answers the deletion request with a retriable error, and each retry
+ * advances the work: find the partitions' end offsets, have them uploaded, take a backup, and
+ * finally delete. If that makes no progress, the deletion is refused.
+ *
+ * <p>Invariant: the topic is deleted only when a complete backup has the records up to the last
+ * stable offsets that its leaders first reported.
  */
 final class BackupBeforeTopicDeletion {
-  private static final int TIMEOUTS_OF_PATIENCE = 5;
+  private static final int TIMEOUTS_AFTER_FAILURE = 5;
 
-  /** For a backup that has not failed. The refusal should come before the client times out. */
+  /**
+   * How many request timeouts to wait without progress while nothing has failed. The refusal should
+   * arrive before the client times out.
+   */
   private static final int TIMEOUTS_FOR_BACKUP = 20;
 
-  private static final class Waiting {
+  private static final class PendingDeletion {
     /**
      * The last stable offsets at the leaders' first answers. Later writes race with the deletion.
      */
@@ -58,7 +66,7 @@ final class BackupBeforeTopicDeletion {
   private final BackupSettings settings;
   private final Supplier<BackupManifest> lastBackup;
   private final Supplier<Supplier<ControllerResponse>> takeBackup;
-  private final Map<UUID, Waiting> waiting = new HashMap<>();
+  private final Map<UUID, PendingDeletion> waiting = new HashMap<>();
 
   /**
    * @param lastBackup returns null for none
@@ -87,14 +95,14 @@ final class BackupBeforeTopicDeletion {
           ErrorCode.LEADER_NOT_AVAILABLE, "the topic has just changed; try again");
     }
     TopicImage topic = deletion.topic();
-    Waiting state = waiting.get(topic.id());
+    PendingDeletion state = waiting.get(topic.id());
     if (state == null) {
-      state = new Waiting();
+      state = new PendingDeletion();
       state.progressAt = now;
       waiting.put(topic.id(), state);
     }
     state.askedAt = now;
-    if (!state.isDecided && hasWaited(state)) {
+    if (!state.isDecided && hasTimedOut(state)) {
       waiting.remove(topic.id());
       return new ControllerResponse.Failed(
           ErrorCode.INVALID_REQUEST,
@@ -110,7 +118,7 @@ final class BackupBeforeTopicDeletion {
             .formatted(topic.name()));
   }
 
-  private void askLeaders(TopicDeletion deletion, Waiting state) {
+  private void askLeaders(TopicDeletion deletion, PendingDeletion state) {
     MetadataImage image = port.image();
     List<PartitionId> asked =
         image.partitionsOf(deletion.topic().name()).stream()
@@ -120,14 +128,14 @@ final class BackupBeforeTopicDeletion {
     rounds.askOnce(
         asked.stream()
             .map(
-                it ->
+                partition ->
                     ReplicaRequestRounds.AddressedRequest.toLeader(
-                        it,
+                        partition,
                         image,
-                        state.ends.containsKey(it)
+                        state.ends.containsKey(partition)
                             ? BackupRequest.Kind.UPLOAD
                             : BackupRequest.Kind.DESCRIBE,
-                        state.ends.getOrDefault(it, 0L)))
+                        state.ends.getOrDefault(partition, 0L)))
             .toList(),
         BackupResponse.class,
         settings.timeoutMs(),
@@ -151,7 +159,7 @@ final class BackupBeforeTopicDeletion {
         });
   }
 
-  private void answered(PartitionId id, BackupResponse answer, Waiting state) {
+  private void answered(PartitionId id, BackupResponse answer, PendingDeletion state) {
     Long end = state.ends.putIfAbsent(id, answer.stableOffset());
     if (end == null ? isBackedUp(id, answer) : answer.endOffset() >= end) {
       state.uploaded.add(id);
@@ -172,21 +180,21 @@ final class BackupBeforeTopicDeletion {
     return log.highWatermark() == (part == null ? 0 : part.range().end());
   }
 
-  private void deleteIfDone(TopicDeletion deletion, Waiting state) {
+  private void deleteIfDone(TopicDeletion deletion, PendingDeletion state) {
     ControllerResponse backup = state.backup == null ? null : state.backup.get();
     if (backup instanceof ControllerResponse.Failed failed) {
       state.obstacle = failed.message();
       state.backup = takeBackup.get();
-    } else if (backup instanceof ControllerResponse.BackupTaskState it && !it.done()) {
-      state.obstacle = "the backup is " + it.progress().step();
+    } else if (backup instanceof ControllerResponse.BackupTaskState task && !task.done()) {
+      state.obstacle = "the backup is " + task.progress().step();
     } else if (backup != null && hasOlderParts(state)) {
       state.backup = takeBackup.get();
     } else {
-      if (backup instanceof ControllerResponse.BackupTaskState it) {
+      if (backup instanceof ControllerResponse.BackupTaskState task) {
         port.report(
             false,
             "Topic '%s' is deleted. The backup of %s has its last records"
-                .formatted(deletion.topic().name(), it.backups().get(0).time()));
+                .formatted(deletion.topic().name(), task.backups().get(0).time()));
       }
       state.busy = true;
       state.isDecided = true;
@@ -195,17 +203,17 @@ final class BackupBeforeTopicDeletion {
   }
 
   /** A backup also completes without a partition that was unavailable for a moment. */
-  private boolean hasOlderParts(Waiting state) {
+  private boolean hasOlderParts(PendingDeletion state) {
     BackupManifest last = lastBackup.get();
     return last != null && state.uploaded.stream().anyMatch(last.older()::containsKey);
   }
 
-  private boolean hasWaited(Waiting state) {
+  private boolean hasTimedOut(PendingDeletion state) {
     return port.nowMs() - state.progressAt
         >= (state.failure != null ? patienceMs() : TIMEOUTS_FOR_BACKUP * settings.timeoutMs());
   }
 
   private long patienceMs() {
-    return TIMEOUTS_OF_PATIENCE * settings.timeoutMs();
+    return TIMEOUTS_AFTER_FAILURE * settings.timeoutMs();
   }
 }

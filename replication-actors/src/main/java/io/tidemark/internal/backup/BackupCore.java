@@ -32,20 +32,28 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The work on backups of one active controller, in one quorum epoch. A pure core. Not thread-safe.
- * Call {@link #step} after each input and callback, and every 100 ms unless it is idle.
+ * Coordinates all backup work on the active controller. It drives the periodic backups, and handles
+ * operators' requests to take, list, verify or restore backups. These tasks take long, so a client
+ * polls by repeating its request with the same ID, and gets the progress so far.
+ *
+ * <p>Each new controller creates a new instance. All I/O goes through {@link BackupPort}, so the
+ * class also runs in the deterministic simulator. It is not thread-safe. Call {@link #step} after
+ * each input and callback, and every 100 ms unless it is idle.
  */
 public final class BackupCore {
 
-  private static final int MAX_CALLS = 32;
+  private static final int MAX_REQUESTS = 32;
 
-  /** Of listings, and of checks. Each can block one of the 16 threads that backups need, too. */
+  /**
+   * The limit for concurrent listings, and separately for verifications. Each can block one of the
+   * 16 threads that taking backups also needs.
+   */
   private static final int MAX_READS = 4;
 
   private static final int PAGE = 1_000;
 
   /** A client that has not asked for so long is gone. */
-  private static final long CALL_MS = 60_000;
+  private static final long REQUEST_EXPIRY_MS = 60_000;
 
   /** A client that waits asks more often than this. */
   private static final long SILENT_MS = 2_000;
@@ -61,15 +69,15 @@ public final class BackupCore {
 
   private final BackupPort port;
   private final ReplicaRequestRounds rounds;
-  private final ContinuousBackup cuts;
+  private final ContinuousBackup continuousBackup;
   private final RestoreOrchestrator restores;
   private final BackupBeforeTopicDeletion deletions;
-  private final StartupRestore ordered;
-  private final OriginalClusterMonitor original;
-  private final Map<UUID, TaskRequest> calls = new LinkedHashMap<>();
+  private final StartupRestore startupRestore;
+  private final OriginalClusterMonitor originalMonitor;
+  private final Map<UUID, TaskRequest> requests = new LinkedHashMap<>();
 
   /** The checks that run or wait. An equal check joins them. */
-  private final Map<BackupTask, TaskProgress> checks = new LinkedHashMap<>();
+  private final Map<BackupTask, TaskProgress> verifications = new LinkedHashMap<>();
 
   /**
    * The stores that are being listed, each with its next listing if a call waits for one. A listing
@@ -84,11 +92,14 @@ public final class BackupCore {
     this.rounds = new ReplicaRequestRounds(port);
 
     this.restores = new RestoreOrchestrator(port, rounds, settings);
-    this.ordered = new StartupRestore(port, restores, settings);
-    this.original = new OriginalClusterMonitor(port, settings);
-    this.cuts =
-        new ContinuousBackup(port, rounds, settings, () -> checks.isEmpty() && restores.isIdle());
-    this.deletions = new BackupBeforeTopicDeletion(port, rounds, settings, cuts::last, cuts::take);
+    this.startupRestore = new StartupRestore(port, restores, settings);
+    this.originalMonitor = new OriginalClusterMonitor(port, settings);
+    this.continuousBackup =
+        new ContinuousBackup(
+            port, rounds, settings, () -> verifications.isEmpty() && restores.isIdle());
+    this.deletions =
+        new BackupBeforeTopicDeletion(
+            port, rounds, settings, continuousBackup::last, continuousBackup::take);
   }
 
   /** Answers a task, or a request that is a {@link TopicDeletion}. */
@@ -104,35 +115,37 @@ public final class BackupCore {
     if (task.kind() == BackupTask.Kind.RESTORE) {
       return restores.answer(request.id(), task);
     }
-    TaskRequest known = calls.remove(request.id());
+    TaskRequest known = requests.remove(request.id());
     Supplier<ControllerResponse> answer = known != null ? known.answer() : start(task);
     if (answer == null) {
       return new ControllerResponse.Failed(
           ErrorCode.REQUEST_TIMED_OUT,
           "%s other stores are being read; try again later".formatted(MAX_READS));
     }
-    if (calls.size() >= MAX_CALLS) {
-      forgetOneCall();
+    if (requests.size() >= MAX_REQUESTS) {
+      evictOneRequest();
     }
-    calls.put(request.id(), new TaskRequest(task.kind(), answer, port.nowMs()));
+    requests.put(request.id(), new TaskRequest(task.kind(), answer, port.nowMs()));
     return pageOf(answer.get(), request.after());
   }
 
   /**
-   * A forgotten call begins again. Silent ones go first, and then lists, because they need the
-   * fewest rights.
+   * Makes room by dropping one request, whose task starts again if its client returns. Clients that
+   * have stopped polling go first. Listings go next, because they need the fewest permissions and
+   * must not displace privileged tasks.
    */
-  private void forgetOneCall() {
+  private void evictOneRequest() {
     Comparator<TaskRequest> order =
         Comparator.comparing((TaskRequest it) -> port.nowMs() - it.askedAt() < SILENT_MS)
             .thenComparing(it -> it.kind() != BackupTask.Kind.LIST);
-    calls.remove(Collections.min(calls.entrySet(), Map.Entry.comparingByValue(order)).getKey());
+    requests.remove(
+        Collections.min(requests.entrySet(), Map.Entry.comparingByValue(order)).getKey());
   }
 
   /** Returns null if too many stores are being read. */
   private Supplier<ControllerResponse> start(BackupTask task) {
     if (task.kind() == BackupTask.Kind.TAKE) {
-      return cuts.take();
+      return continuousBackup.take();
     }
     if (task.kind() == BackupTask.Kind.CANCEL_RESTORE) {
       return restores.cancel();
@@ -152,11 +165,11 @@ public final class BackupCore {
   }
 
   private TaskProgress joinCheck(BackupTask task) {
-    if (!checks.containsKey(task) && checks.size() < MAX_READS) {
-      checks.put(task, new TaskProgress());
+    if (!verifications.containsKey(task) && verifications.size() < MAX_READS) {
+      verifications.put(task, new TaskProgress());
       afterExpiry.add(() -> verify(task, new BackupVerification()));
     }
-    return checks.get(task);
+    return verifications.get(task);
   }
 
   private TaskProgress list(String url, TaskProgress work) {
@@ -180,20 +193,20 @@ public final class BackupCore {
           if (ended) {
             verified(task, check);
           } else {
-            checks.get(task).answer = BackupResponses.running(check.progress());
+            verifications.get(task).answer = BackupResponses.running(check.progress());
             verify(task, check);
           }
         },
-        failure -> checks.remove(task).answer = BackupResponses.failed(failure));
+        failure -> verifications.remove(task).answer = BackupResponses.failed(failure));
   }
 
   private void verified(BackupTask task, BackupVerification check) {
     Runnable answer =
         () ->
-            checks.remove(task).answer =
+            verifications.remove(task).answer =
                 new BackupTaskState(
                     ErrorCode.NONE, true, check.progress(), List.of(), check.result());
-    cuts.suspect(check.losses(), answer);
+    continuousBackup.suspect(check.losses(), answer);
   }
 
   private static ControllerResponse pageOf(ControllerResponse answer, Backup after) {
@@ -211,9 +224,9 @@ public final class BackupCore {
         state.check());
   }
 
-  /** The IDs of the calls that it works for. */
+  /** Returns the IDs of the clients' requests that are being worked on. */
   Set<UUID> openCalls() {
-    Set<UUID> all = new HashSet<>(calls.keySet());
+    Set<UUID> all = new HashSet<>(requests.keySet());
     all.addAll(restores.openCalls());
     return all;
   }
@@ -224,24 +237,24 @@ public final class BackupCore {
 
   public void step() {
     rounds.endRounds();
-    calls.values().removeIf(it -> port.nowMs() - it.askedAt() > CALL_MS);
+    requests.values().removeIf(it -> port.nowMs() - it.askedAt() > REQUEST_EXPIRY_MS);
     // A check or a restore must not begin with a backup that is being deleted.
-    if (!cuts.isExpiring()) {
+    if (!continuousBackup.isExpiring()) {
       while (!afterExpiry.isEmpty()) {
         afterExpiry.remove().run();
       }
-      ordered.step();
+      startupRestore.step();
       restores.step();
     }
-    original.step();
-    cuts.step();
+    originalMonitor.step();
+    continuousBackup.step();
   }
 
   /** Returns whether it needs no step until the next request or callback. */
   public boolean isIdle() {
-    return calls.isEmpty()
+    return requests.isEmpty()
         && rounds.isIdle()
-        && cuts.isIdle()
+        && continuousBackup.isIdle()
         && restores.isIdle()
         && !port.image().backups().isClosed();
   }

@@ -12,15 +12,21 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Replaces a {@link BackupCore} that has thrown an exception. The next one continues from the
- * metadata and the store, as that of a new controller does. A pure core.
+ * Keeps an unexpected exception in {@link BackupCore}, the controller's backup coordinator, from
+ * stopping backups permanently. It discards the failed instance and creates a new one after two
+ * seconds. The new instance continues from the metadata and the object store, as it would after a
+ * controller failover.
  *
- * <p>Invariant: no callback or answer of one run reaches another.
+ * <p>Invariant: callbacks and responses meant for a discarded instance never reach its replacement.
+ * Each instance has a run number for this purpose.
  */
 public final class BackupCoreSupervisor {
   private static final long PAUSE_MS = 2_000;
 
-  /** The bits of a request ID above these have the run. */
+  /**
+   * The lower bits of a request ID on the wire hold the core's own ID, and the rest hold the run
+   * number.
+   */
   private static final int ID_BITS = 36;
 
   private final BackupSettings settings;
@@ -33,7 +39,7 @@ public final class BackupCoreSupervisor {
   private long run;
   private long resumeAt = Long.MIN_VALUE;
 
-  /** The calls that may have caused the last fault. They must not start again. */
+  /** The requests that may have caused the last fault. They must not start again. */
   private Set<UUID> failedCalls = Set.of();
 
   private ControllerResponse failure;

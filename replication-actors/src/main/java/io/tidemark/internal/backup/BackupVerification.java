@@ -22,8 +22,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Checks all backups in a store, a few objects in each step. First it checks that no cut lacks
- * offsets, then it reads every object that a cut needs. Use it from one thread at a time.
+ * Verifies, at an operator's request, that all backups in an object store are intact. It first
+ * checks that the stored objects cover every offset range in each backup's manifest, and then reads
+ * those objects to detect corruption. The work is split into short blocking steps so that progress
+ * can be reported. Use it from one thread at a time.
  */
 final class BackupVerification {
 
@@ -42,7 +44,7 @@ final class BackupVerification {
   private final Map<String, Deque<ObjectName>> unread = new LinkedHashMap<>();
   private List<Backup> backups;
 
-  private int cuts;
+  private int checkedManifests;
   private long objects;
   private long bytes;
 
@@ -50,9 +52,9 @@ final class BackupVerification {
   boolean step(BackupCatalog catalog, ObjectPrefetcher.Threads threads) {
     if (backups == null) {
       backups = catalog.list();
-    } else if (cuts < backups.size()) {
-      Backup backup = backups.get(cuts++);
-      noting(() -> cover(catalog.read(backup), catalog));
+    } else if (checkedManifests < backups.size()) {
+      Backup backup = backups.get(checkedManifests++);
+      recordingLosses(() -> cover(catalog.read(backup), catalog));
     } else if (unread.isEmpty()) {
       return true;
     } else {
@@ -61,11 +63,12 @@ final class BackupVerification {
     return problems.size() >= BackupCheck.MAX_PROBLEMS;
   }
 
-  private void cover(BackupManifest cut, BackupCatalog catalog) {
-    cut.partitions()
+  private void cover(BackupManifest manifest, BackupCatalog catalog) {
+    manifest
+        .partitions()
         .forEach(
             (id, part) -> {
-              PartitionFolder folder = catalog.folder(cut.backup().clusterId(), id);
+              PartitionFolder folder = catalog.folder(manifest.backup().clusterId(), id);
               if (!part.range().equals(lastRanges.put(folder.path(), part.range()))) {
                 CoveringObjects cover =
                     listings
@@ -74,13 +77,13 @@ final class BackupVerification {
                 cover
                     .objects()
                     .forEach(
-                        it ->
+                        name ->
                             need(
                                 folder,
-                                it.whole(),
+                                name.whole(),
                                 Math.max(
                                     cover.start(),
-                                    it.base() == null ? cover.cleanedHighWatermark() : 0)));
+                                    name.base() == null ? cover.cleanedHighWatermark() : 0)));
                 if (!cover.isComplete()) {
                   note(folder.lacks(cover.firstMissingFrom(cover.start())));
                 }
@@ -106,7 +109,7 @@ final class BackupVerification {
       names.add(waiting.remove());
     }
     ObjectPrefetcher opened = threads.open(folder, names);
-    names.forEach(name -> noting(() -> verify(opened, folder, name)));
+    names.forEach(name -> recordingLosses(() -> verify(opened, folder, name)));
     if (waiting.isEmpty()) {
       unread.remove(folder.path());
     }
@@ -130,7 +133,7 @@ final class BackupVerification {
   }
 
   /** A store that does not work ends the check. A damaged or missing object is its result. */
-  private void noting(Runnable read) {
+  private void recordingLosses(Runnable read) {
     try {
       read.run();
     } catch (ObjectStoreException e) {
@@ -149,12 +152,12 @@ final class BackupVerification {
 
   BackupProgress progress() {
     return objects == 0
-        ? new BackupProgress("checking the backups", cuts, backups.size())
+        ? new BackupProgress("checking the backups", checkedManifests, backups.size())
         : new BackupProgress("reading the objects", objects, needed.size());
   }
 
   BackupCheck result() {
-    return new BackupCheck(cuts, objects, bytes, List.copyOf(problems.keySet()));
+    return new BackupCheck(checkedManifests, objects, bytes, List.copyOf(problems.keySet()));
   }
 
   List<ObjectStoreException> losses() {

@@ -1,5 +1,14 @@
 /**
- * The active controller's work on backups: it takes, expires, verifies and restores them. Start
- * with {@code BackupCore}, which drives the subpackages {@code continuous} and {@code restore}.
+ * Takes, expires, verifies and restores backups. This code runs only on the active controller's
+ * node.
+ *
+ * <p>Partition leaders continuously upload their records to an object store. A backup is a manifest
+ * that records the metadata and the committed end offset of every partition at one instant (see the
+ * package {@code catalog}). Lasting progress is kept in the metadata log and in the store, so a new
+ * controller continues after a failover.
+ *
+ * <p>Start with {@code BackupCore}. It drives the subpackages {@code continuous}, which takes and
+ * expires backups, and {@code restore}. The subpackage {@code ownership} protects against cloned
+ * clusters, {@code context} has the shared types, and {@code actor} performs the I/O.
  */
 package io.tidemark.internal.backup;

@@ -14,9 +14,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The backups in one store. A cut is written only when all of its records are there, so each object
- * {@code <cluster id>/cuts/<id>-<time>} is a complete backup. A cut in {@code partial/} lacks
- * topics, so only single topics are restored from it.
+ * Lists, reads, writes and deletes the backups in one object store. Each backup is represented by a
+ * {@link BackupManifest}, which says which of the separately uploaded records belong to it. Methods
+ * that access the store block.
+ *
+ * <p>Invariant: a manifest is written only when all of its records are in the store, so each object
+ * {@code <cluster id>/cuts/<id>-<time>} is a complete backup. Manifests in {@code partial/} omit
+ * topics that could not be backed up, and can only be used to restore individual topics.
  */
 public record BackupCatalog(ObjectStore store) {
 
@@ -24,7 +28,7 @@ public record BackupCatalog(ObjectStore store) {
   private static final String PARTIAL = "/partial/";
   private static final String ID = "(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})";
   private static final Pattern CLUSTER = Pattern.compile(ID + "/");
-  private static final Pattern CUT = Pattern.compile(ID + "/\\w+/(\\d{18})-(\\d{1,18})");
+  private static final Pattern MANIFEST = Pattern.compile(ID + "/\\w+/(\\d{18})-(\\d{1,18})");
   private static final Pattern PARTITION = Pattern.compile(ID + "/" + ID + "-(\\d{1,9})/");
 
   /** The backups of all clusters, by time. */
@@ -45,7 +49,7 @@ public record BackupCatalog(ObjectStore store) {
   }
 
   private List<Backup> list(UUID cluster, String kind) {
-    return matching(CUT, store.list(cluster + kind, "", Integer.MAX_VALUE))
+    return matching(MANIFEST, store.list(cluster + kind, "", Integer.MAX_VALUE))
         .map(it -> new Backup(cluster, Long.parseLong(it.group(2)), Long.parseLong(it.group(3))))
         .toList();
   }
@@ -65,7 +69,7 @@ public record BackupCatalog(ObjectStore store) {
     return PartitionFolder.of(store, cluster, partition.topicId(), partition.partition());
   }
 
-  /** Reads a whole or a partial cut. */
+  /** Reads a whole or a partial manifest. */
   public BackupManifest read(Backup backup) {
     try {
       return read(backup, WHOLE);
@@ -77,7 +81,7 @@ public record BackupCatalog(ObjectStore store) {
     }
   }
 
-  /** Returns null if the cut is missing or damaged. */
+  /** Returns null if the manifest is missing or damaged. */
   public BackupManifest readIfIntact(Backup backup) {
     try {
       return read(backup);
@@ -90,26 +94,26 @@ public record BackupCatalog(ObjectStore store) {
   }
 
   private BackupManifest read(Backup backup, String kind) {
-    BackupManifest cut =
+    BackupManifest manifest =
         BackupManifest.decode(store.get(nameOf(backup, kind), 0, Integer.MAX_VALUE));
-    if (cut == null || !cut.backup().equals(backup)) {
+    if (manifest == null || !manifest.backup().equals(backup)) {
       throw ObjectStoreException.damaged(
           store.urlOf(nameOf(backup, kind)),
-          cut == null ? "it has a wrong checksum" : "it has the content of another backup");
+          manifest == null ? "it has a wrong checksum" : "it has the content of another backup");
     }
-    return cut;
+    return manifest;
   }
 
-  public void write(BackupManifest cut) {
-    store.put(nameOf(cut.backup(), WHOLE), List.of(cut.encode()));
+  public void write(BackupManifest manifest) {
+    store.put(nameOf(manifest.backup(), WHOLE), List.of(manifest.encode()));
   }
 
   public void delete(Backup backup) {
     store.delete(nameOf(backup, WHOLE));
   }
 
-  public void writePartial(BackupManifest cut) {
-    store.put(nameOf(cut.backup(), PARTIAL), List.of(cut.encode()));
+  public void writePartial(BackupManifest manifest) {
+    store.put(nameOf(manifest.backup(), PARTIAL), List.of(manifest.encode()));
   }
 
   public void deletePartial(Backup backup) {

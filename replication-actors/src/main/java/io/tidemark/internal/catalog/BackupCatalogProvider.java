@@ -3,7 +3,11 @@ package io.tidemark.internal.catalog;
 import io.tidemark.internal.archive.ObjectPrefetcher;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 
-/** The stores that a node can reach. Thread-safe. An empty URL means the cluster's own store. */
+/**
+ * Opens the {@link BackupCatalog} for an object store's URL. A node may need several stores,
+ * because it can restore from a different one than it backs up to. An empty URL means the cluster's
+ * own store, {@code tidemark.backup.url}. Implementations are thread-safe.
+ */
 @FunctionalInterface
 public interface BackupCatalogProvider {
 
@@ -12,7 +16,10 @@ public interface BackupCatalogProvider {
    */
   BackupCatalog at(String url);
 
-  /** The cut of a restore. Each replica needs it, so a node should keep it. */
+  /**
+   * Reads the manifest of the backup that is being restored. Every replica needs it, so
+   * implementations should cache it.
+   */
   default BackupManifest cutOf(RestoreState restore) {
     return at(restore.url()).read(restore.backup());
   }

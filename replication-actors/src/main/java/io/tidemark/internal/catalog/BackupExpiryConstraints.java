@@ -10,7 +10,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The wishes of others that a cluster's controller respects before it deletes backups. */
+/**
+ * Reads and writes the marker objects in the backup store that limit which old backups a cluster's
+ * controller may delete.
+ *
+ * <p>Another cluster that is restoring a backup leaves a pin, so that the backup does not expire
+ * halfway through. And each node stores its configured retention, of which the longest applies, so
+ * that a mistyped setting on one node deletes nothing.
+ */
 public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
   private static final Pattern PIN = Pattern.compile(".*_(\\d{1,18})_(\\d{1,18})");
 
@@ -22,8 +29,9 @@ public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
   }
 
   /**
-   * Keeps a backup and all later ones for another cluster's restore. The pin's name has the owner's
-   * stopwatch, so its age needs no clock.
+   * Keeps a backup and all later ones for another cluster's restore. The pin's name contains the
+   * owning cluster's monotonic cluster time, so the owner can tell the pin's age without comparing
+   * wall clocks.
    */
   public void pin(UUID reader, Backup backup) {
     StoreOwnership.FencingToken now = new FencingTokenFolder(catalog.store(), cluster).list().top();
@@ -53,9 +61,9 @@ public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
   public long pinnedFrom(Backup newest) {
     long lowest = Long.MAX_VALUE;
     for (String name : list("/readers/")) {
-      Matcher it = PIN.matcher(name);
-      if (it.matches() && newest.id() - Long.parseLong(it.group(2)) <= ABANDONED_MS) {
-        lowest = Math.min(lowest, Long.parseLong(it.group(1)));
+      Matcher pin = PIN.matcher(name);
+      if (pin.matches() && newest.id() - Long.parseLong(pin.group(2)) <= ABANDONED_MS) {
+        lowest = Math.min(lowest, Long.parseLong(pin.group(1)));
       } else {
         catalog.store().delete(name);
       }

@@ -26,10 +26,12 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Reads one partition of a backup as the events of a log. It continues wherever that log ends. Use
- * it from one thread at a time.
+ * Reads one partition from a backup during a restore, and returns its records as events for a
+ * replica to write to its log. Each replica downloads its own copy from the object store. Reading
+ * continues at the end of the log that the caller passes in, so an interrupted restore needs no
+ * separate record of its progress. The methods block, and must be called from one thread at a time.
  *
- * <p>Invariant: all replicas get the same batches, unless they are compacted.
+ * <p>Invariant: all replicas receive the same batches, except for differences caused by compaction.
  */
 public final class BackupLogReader {
 
@@ -45,13 +47,13 @@ public final class BackupLogReader {
   private final BackupCatalogProvider catalogs;
   private final RestoreState restore;
   private final PartitionId partition;
-  private BackupManifest.PartitionRange part;
+  private BackupManifest.PartitionRange backedUpRange;
   private PartitionFolder folder;
   private List<ObjectName> remote;
   private CoveringObjects cover;
 
   /** The last object with several ranges. No batches stay in memory between two events. */
-  private ArchivedObject large;
+  private ArchivedObject largeObject;
 
   /**
    * @param partition as the restored cluster names it
@@ -65,18 +67,22 @@ public final class BackupLogReader {
 
   /** The same partition in the backup. */
   public static PartitionId sourceOf(
-      PartitionId partition, RestoreState restore, BackupManifest cut) {
+      PartitionId partition, RestoreState restore, BackupManifest manifest) {
     return restore.whole()
         ? partition
-        : cut.metadata().partitionsOf(restore.copy().topic()).get(partition.partition());
+        : manifest.metadata().partitionsOf(restore.copy().topic()).get(partition.partition());
   }
 
   /** Returns whether the topic's old records stay in the store. */
-  public static boolean staysTiered(UUID topicId, RestoreState restore, BackupManifest cut) {
-    return restore.tiers() && cut.metadata().topicsById().get(topicId).config().tiering() != null;
+  public static boolean staysTiered(UUID topicId, RestoreState restore, BackupManifest manifest) {
+    return restore.tiers()
+        && manifest.metadata().topicsById().get(topicId).config().tiering() != null;
   }
 
-  /** The source's controller may merge objects meanwhile. So only a new listing shows a loss. */
+  /**
+   * Runs a read, and retries it with a fresh listing if an object is missing. The source cluster
+   * may still be running, and may have merged that object into a larger one.
+   */
   private <T> T withObjects(Supplier<T> read) {
     for (int attempt = 1; ; attempt++) {
       try {
@@ -93,16 +99,16 @@ public final class BackupLogReader {
   }
 
   private void list() {
-    BackupManifest cut = catalogs.cutOf(restore);
-    PartitionId source = sourceOf(partition, restore, cut);
-    part = cut.partitions().get(source);
-    folder = catalogs.at(restore.url()).folder(cut.backup().clusterId(), source);
+    BackupManifest manifest = catalogs.cutOf(restore);
+    PartitionId source = sourceOf(partition, restore, manifest);
+    backedUpRange = manifest.partitions().get(source);
+    folder = catalogs.at(restore.url()).folder(manifest.backup().clusterId(), source);
     // The base is chosen once, because the parts of two bases must not be mixed.
     List<ObjectName> names =
         ArchiveListing.list(folder).names().stream()
             .filter(it -> cover == null || it.base() == null || it.base().equals(cover.base()))
             .toList();
-    CoveringObjects found = new ArchiveListing(names).cover(part.range());
+    CoveringObjects found = new ArchiveListing(names).cover(backedUpRange.range());
     if (cover != null && found.start() != cover.start()) {
       throw folder.lacks(cover.start());
     }
@@ -111,8 +117,8 @@ public final class BackupLogReader {
     }
     // A later trailer may know how a transaction ended that is open in the backup.
     boolean tiers =
-        staysTiered(source.topicId(), restore, cut) && found.cleanedHighWatermark() == 0;
-    List<ObjectName> stable = tiers ? found.upTo(part.stable()) : List.of();
+        staysTiered(source.topicId(), restore, manifest) && found.cleanedHighWatermark() == 0;
+    List<ObjectName> stable = tiers ? found.upTo(backedUpRange.stable()) : List.of();
     int count = stable.size();
     // A new follower takes its log's start from the last trailer. One that was written after the
     // backup may know of a later deletion.
@@ -141,7 +147,7 @@ public final class BackupLogReader {
     ObjectName last = remote.isEmpty() ? null : remote.get(remote.size() - 1);
     if (last != null && log.endOffset() < last.end()) {
       return ArchivedObject.open(folder, last)
-          .installFor(new LogRange(cover.start(), cover.end(), part.range().epochs()));
+          .installFor(new LogRange(cover.start(), cover.end(), backedUpRange.range().epochs()));
     }
     long cleaned = cover.cleanedHighWatermark();
     if (log.startOffset() != cover.start()
@@ -156,13 +162,14 @@ public final class BackupLogReader {
     List<RecordBatch> batches =
         read(from).stream()
             .map(
-                it ->
-                    restore.whole() || !it.hasProducerId() || !it.checksumMatches()
-                        ? it
-                        : it.withProducerId(it.producerId() | COPIED_PRODUCER))
+                batch ->
+                    restore.whole() || !batch.hasProducerId() || !batch.checksumMatches()
+                        ? batch
+                        : batch.withProducerId(batch.producerId() | COPIED_PRODUCER))
             .toList();
     FollowerLogRules.ValidatedBatches checked =
-        FollowerLogRules.check(log, RecordBatches.join(batches), part.range().epochs().latest());
+        FollowerLogRules.check(
+            log, RecordBatches.join(batches), backedUpRange.range().epochs().latest());
     if (checked.problem() != null || batches.isEmpty()) {
       List<RecordBatch> good = checked.good().list();
       ObjectName name =
@@ -178,10 +185,10 @@ public final class BackupLogReader {
   private List<RecordBatch> read(long from) {
     List<ObjectName> small = smallObjectsAt(from);
     if (small.isEmpty()) {
-      if (large == null || !large.name().equals(cover.objectAt(from))) {
-        large = ArchivedObject.open(folder, cover.objectAt(from));
+      if (largeObject == null || !largeObject.name().equals(cover.objectAt(from))) {
+        largeObject = ArchivedObject.open(folder, cover.objectAt(from));
       }
-      return batchesIn(large, large.rangeOf(from), from);
+      return batchesIn(largeObject, largeObject.rangeOf(from), from);
     }
     ObjectPrefetcher objects = catalogs.readers().open(folder, small);
     List<RecordBatch> batches = new ArrayList<>();
@@ -224,7 +231,10 @@ public final class BackupLogReader {
         .toList();
   }
 
-  /** No coordinator knows the copy of a topic, so its open transactions end here. */
+  /**
+   * Returns the markers that end the open transactions of a topic restored under a new name, or
+   * null. No transaction coordinator knows that topic, so they would otherwise stay open forever.
+   */
   private LogEvent markers(LogState log) {
     if (restore.whole() || log.transactions().open().isEmpty()) {
       return null;

@@ -21,11 +21,14 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * The committed state of a cluster at one instant.
+ * Defines one backup: the cluster's metadata, and the range of committed offsets in each partition,
+ * all at the same instant. Partition leaders upload their records to the object store independently
+ * of each other, so a restore needs this manifest to know where each log must end for the result to
+ * be consistent.
  *
- * @param partitions all of the metadata's, except those that were being restored
- * @param older the partitions that were unavailable, each with the time of the earlier backup whose
- *     part it has
+ * @param partitions the offset ranges of all partitions, except those that were being restored
+ * @param older the partitions that were unavailable, each with the time of the earlier backup from
+ *     which its range was taken
  */
 public record BackupManifest(
     Backup backup,
@@ -57,14 +60,18 @@ public record BackupManifest(
     return new BackupManifest(backup, metadata, others, older);
   }
 
-  /** Names the first of the older partitions; empty if there is none. */
+  /**
+   * Describes, for operators, up to five partitions whose range comes from an earlier backup; empty
+   * if there are none.
+   */
   public String olderText() {
     return older.entrySet().stream()
         .limit(5)
         .map(
-            it ->
+            entry ->
                 "%s was unavailable, so the backup has it as of %s"
-                    .formatted(metadata.nameOf(it.getKey()), Instant.ofEpochMilli(it.getValue())))
+                    .formatted(
+                        metadata.nameOf(entry.getKey()), Instant.ofEpochMilli(entry.getValue())))
         .collect(
             Collectors.joining(
                 "; ",
@@ -74,7 +81,7 @@ public record BackupManifest(
                     : ""));
   }
 
-  /** The topics whose partitions are in the cut, by name. */
+  /** The topics whose partitions are in the manifest, by name. */
   public List<TopicImage> topics() {
     return metadata.topicsByName().values().stream()
         .filter(it -> partitions.containsKey(new PartitionId(it.id(), 0)))

@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The objects that a read has found damaged. An empty object below {@code <cluster id>/damaged/}
- * notes each one, so that the next controller knows it, too.
+ * Keeps a list of the corrupt objects in a cluster's backup store, so that new backups do not rely
+ * on them and their records can be uploaded again. Each entry is an empty object below {@code
+ * <cluster id>/damaged/}, so the list survives a controller failover. The methods block.
  */
 public record DamagedObjects(ObjectStore store, UUID cluster) {
   private static final int MAX_LISTED = 1_000;

@@ -10,8 +10,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * A node's own store. It changes the cluster's folder only while the metadata admits this process,
- * and the folder's highest mark is of the cluster's term. Reads always work.
+ * Wraps a node's backup store so that a clone of the cluster cannot overwrite or delete the
+ * original's backups. A cluster that is started from copied disks has the same cluster ID, and
+ * would therefore use the same folder in the store.
+ *
+ * <p>Changes to that folder are allowed only while the metadata lists this process as a permitted
+ * writer, and the newest fencing token in the store ({@link FencingTokenFolder}) was written by
+ * this cluster. Reads are always allowed.
  */
 public final class FencedObjectStore implements ObjectStore {
   public static final String FENCED =
@@ -19,15 +24,16 @@ public final class FencedObjectStore implements ObjectStore {
           + " one is fenced, and uploads nothing. One of them runs on a copy of the other's"
           + " directories. Stop this cluster, and give it an ID of its own with 'tidemark quorum fork'";
 
-  /** The node around the store. */
+  /** What the store needs from the node that it runs on. */
   public interface Host {
     MetadataImage image();
 
-    /** The lower half of this node's incarnation. */
+    /** Identifies this run of the node's process: the lower 64 bits of its incarnation ID. */
     long process();
 
     /**
-     * May skip the check if one has passed that began within a lease. A new owner waits as long.
+     * Runs the ownership check, or skips it if a successful check began less than one lease period
+     * ago. That is safe, because a new owner waits for that period before it writes.
      */
     default void renewLease(Runnable check) {
       check.run();
@@ -57,7 +63,10 @@ public final class FencedObjectStore implements ObjectStore {
     return writer().standing() == StoreOwnership.Status.FENCED;
   }
 
-  /** For work that relies on listings: another writer's objects look like this cluster's own. */
+  /**
+   * Runs work that relies on listings, and checks the ownership before and after it, because
+   * another writer's objects would look like this cluster's own.
+   */
   public <T> T asWriter(Supplier<T> work) {
     requireWriter();
     T result = work.get();

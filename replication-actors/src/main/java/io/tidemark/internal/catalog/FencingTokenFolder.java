@@ -11,20 +11,29 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The objects in {@code <cluster id>/writer/}. The highest mark says who may write to the cluster's
- * folder. Other clusters with the same ID leave notes beside it, which the owner deletes.
+ * Reads and writes the empty objects in {@code <cluster id>/writer/} that determine which cluster
+ * may write to a backup folder. This is needed because a cluster started from copied disks has the
+ * same ID, and thus the same folder, as its original.
+ *
+ * <p>The owner periodically writes fencing tokens with increasing numbers, and the highest token
+ * identifies the current owner. Other clusters leave notes beside the tokens: a claim asks the
+ * owner to prove that it still runs, and a rival note gives the address of a cluster that has been
+ * locked out. The owner deletes the notes after reading them.
  */
 public record FencingTokenFolder(ObjectStore store, UUID cluster) {
-  private static final Pattern MARK = Pattern.compile(".*/(\\d{18})-(\\p{XDigit}{16})");
+  private static final Pattern TOKEN_NAME = Pattern.compile(".*/(\\d{18})-(\\p{XDigit}{16})");
   private static final String CLAIM = "claim";
   private static final String RIVAL = "rival-";
 
-  /** The listing of a directory is not atomic, and must never miss all marks. */
-  private static final int KEPT_MARKS = 3;
+  /**
+   * Several old tokens are kept, because listing a directory is not atomic, and a listing that
+   * missed all tokens would make the folder look unowned.
+   */
+  private static final int KEPT_TOKENS = 3;
 
   /**
-   * @param marks in ascending order
-   * @param notes their names
+   * @param marks the fencing tokens in ascending order
+   * @param notes the names of the claims and rival notes
    */
   public record Listing(List<FencingToken> marks, List<String> notes) {
     /** Null in a folder without an owner. */
@@ -52,10 +61,11 @@ public record FencingTokenFolder(ObjectStore store, UUID cluster) {
     List<FencingToken> marks = new ArrayList<>();
     List<String> notes = new ArrayList<>();
     for (String name : store.list(path(), "", Integer.MAX_VALUE)) {
-      Matcher it = MARK.matcher(name);
-      if (it.matches()) {
+      Matcher token = TOKEN_NAME.matcher(name);
+      if (token.matches()) {
         marks.add(
-            new FencingToken(Long.parseLong(it.group(1)), Long.parseUnsignedLong(it.group(2), 16)));
+            new FencingToken(
+                Long.parseLong(token.group(1)), Long.parseUnsignedLong(token.group(2), 16)));
       } else {
         notes.add(name.substring(path().length()));
       }
@@ -63,18 +73,18 @@ public record FencingTokenFolder(ObjectStore store, UUID cluster) {
     return new Listing(marks, notes);
   }
 
-  /** Writes the owner's mark, and deletes the notes that it has read. */
+  /** Writes the owner's fencing token, and deletes the notes that it has read. */
   public void mark(FencingToken mark, Listing read) {
     if (!mark.equals(read.top())) {
       store.put(nameOf(mark), List.of());
     }
     read.marks().stream()
-        .limit(Math.max(0, read.marks().size() - KEPT_MARKS))
+        .limit(Math.max(0, read.marks().size() - KEPT_TOKENS))
         .forEach(it -> store.delete(nameOf(it)));
     read.notes().forEach(it -> store.delete(path() + it));
   }
 
-  /** Asks an owner that still runs for a new mark. */
+  /** Asks an owner that still runs for a new fencing token. */
   public void claim() {
     store.put(path() + CLAIM, List.of());
   }

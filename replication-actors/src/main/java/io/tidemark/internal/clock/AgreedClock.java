@@ -8,14 +8,22 @@ import io.tidemark.internal.protocol.controller.MedianTime;
 import java.util.Optional;
 
 /**
- * A node's part of the agreed time. It follows the results of {@link ClockMedianTracker}, but
- * believes a jump only after it has lasted, as NTP does. That protects a single node, and hides
- * late answers. A pure core; {@code now} is monotonic, in nanoseconds.
+ * Maintains a node's estimate of the agreed time, the median of all nodes' wall clocks, which
+ * timers and retention use so that one wrong clock does no damage. It supplies the local clock
+ * reading for each heartbeat, and follows the median in the controller's response ({@link
+ * ClockMedianTracker}).
+ *
+ * <p>Like NTP, it accepts a sudden jump only after the jump has persisted for a while. This filters
+ * out delayed responses, and brief clock errors in a cluster of one node. The class reads no clock
+ * itself: each {@code now} is monotonic time in nanoseconds.
  */
 public final class AgreedClock {
   private static final long JUMP_NANOS = 5_000_000_000L;
 
-  /** For a jump ahead that only one clock shows: it makes things expire. */
+  /**
+   * How long a forward jump must persist if only one clock shows it. This is longer, because a
+   * forward jump makes data expire.
+   */
   private static final long LONE_JUMP_NANOS = 60_000_000_000L;
 
   private AgreedTimeOffsets offsets = UNKNOWN;

@@ -1,13 +1,15 @@
 package io.tidemark.internal.clock;
 
 /**
- * The time by the clocks of most nodes, in ms since the epoch. It is a range only while no majority
- * agrees, as with two nodes whose clocks differ.
+ * The current time according to the median of the nodes' wall clocks, in ms since the epoch. Timers
+ * and retention use it so that one wrong clock cannot make them act early. The two bounds are
+ * normally equal, and differ only while no majority agrees, as with two nodes whose clocks differ.
  *
  * @param earliestMs most clocks have reached this time
  * @param latestMs most clocks have not passed this time
  * @param isKnown false for a moment after the node's start; both times are then its own clock's
- * @param isDoubted see {@link ClockJumpGuard}
+ * @param isDoubted whether the time results from a large forward jump of a single clock that is not
+ *     confirmed yet; see {@link ClockJumpGuard}
  */
 public record AgreedTime(long earliestMs, long latestMs, boolean isKnown, boolean isDoubted) {
 
@@ -24,7 +26,10 @@ public record AgreedTime(long earliestMs, long latestMs, boolean isKnown, boolea
     return reachedMs(false);
   }
 
-  /** A disk that is nearly full cannot wait for the end of a doubt. */
+  /**
+   * Like {@link #reachedMs()}, but an urgent caller also accepts a doubted time, because a nearly
+   * full disk cannot wait for its confirmation.
+   */
   public long reachedMs(boolean isUrgent) {
     return isKnown && (isUrgent || !isDoubted) ? earliestMs : 0;
   }

@@ -1,8 +1,9 @@
 package io.tidemark.internal.clock;
 
 /**
- * The {@link AgreedTime} minus a node's monotonic clock, in ms. So the agreed time runs on while
- * the wall clock jumps, or the controller is silent.
+ * Stores the cluster's {@link AgreedTime}, the median of the nodes' wall clocks, as a difference in
+ * ms from this node's monotonic clock. The node can thus compute the agreed time at any moment,
+ * even if its own wall clock jumps or the controller is unreachable.
  *
  * @param isLone whether only one clock has shown this time
  */

@@ -1,9 +1,13 @@
 package io.tidemark.internal.clock;
 
 /**
- * Delays expiry when a single clock claims that much time has passed: at a start, or by a jump. The
- * node cannot tell that from a long outage, so NTP or an operator get an hour to correct it. A leap
- * of more than a day would delete too much, so only an operator or a second clock can confirm it.
+ * Pauses time-based deletion when the only available wall clock, as in a cluster of one node, moves
+ * ahead by more than an hour, either at run time or across a restart.
+ *
+ * <p>The node cannot tell a wrong clock from a long outage, and trusting a wrong clock would delete
+ * records early. A jump of up to a day is therefore accepted only after an hour, in which NTP or an
+ * operator can correct it. A larger jump must be confirmed by an operator or by another node's
+ * clock.
  *
  * @param believedMs the time that is not in doubt, minus the monotonic clock
  * @param sinceMs when the doubt began, on the monotonic clock; −1 without one
@@ -22,6 +26,7 @@ public record ClockJumpGuard(long believedMs, long sinceMs) {
     return new ClockJumpGuard(lastRunMs, -1);
   }
 
+  /** Returns whether a jump is currently waiting for confirmation. */
   public boolean exists() {
     return sinceMs >= 0;
   }

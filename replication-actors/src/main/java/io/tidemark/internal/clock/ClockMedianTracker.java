@@ -11,10 +11,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The active controller's part of the agreed time: the median of the clocks in recent heartbeats.
- * Its own clock counts like any other. A pure core.
+ * Computes, on the active controller, the median of the wall clocks that nodes have reported in
+ * recent heartbeats. The controller returns it in each heartbeat response, and nodes use it for
+ * timers and retention, so that a minority of wrong clocks does no damage. The controller's own
+ * clock counts like any other.
  *
- * <p>A late heartbeat makes a clock seem behind, never ahead. So delays make nothing expire early.
+ * <p>A delayed heartbeat makes a clock appear behind, never ahead, so network delays make nothing
+ * expire early.
  */
 public final class ClockMedianTracker {
   /** Each node that runs sends several heartbeats in this time. */
@@ -54,7 +57,8 @@ public final class ClockMedianTracker {
     long nowMs = nowNanos / NANOS_PER_MS;
     samples.put(node, new Sample(reading.wallClockMs() - nowMs, reading.confirmed(), nowNanos));
     samples.values().removeIf(it -> nowNanos - it.atNanos() > VALID_NANOS);
-    // With several voters, a second node runs. A single voter may have no company for good.
+    // Do not trust a single clock while others can be expected. With several voters, a second node
+    // must be running, but a sole voter may stay alone indefinitely.
     boolean mayBeAlone = nodes == 1 || isOnlyVoter && nowNanos - startNanos > VALID_NANOS;
     if (samples.size() == 1 && !mayBeAlone) {
       return MedianTime.NONE;

@@ -1,7 +1,8 @@
 package io.tidemark.internal.clock;
 
 /**
- * How a node's wall clock differs from the agreed time.
+ * How far a node's wall clock is from the median of all nodes' clocks. It is used to warn operators
+ * about clocks that are not synchronized.
  *
  * @param aheadMs negative if it is behind; 0 for a difference that is not worth a warning
  * @param disputed whether no majority agrees, so that the other clocks may be the wrong ones

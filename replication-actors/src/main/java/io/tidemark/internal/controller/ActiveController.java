@@ -62,10 +62,16 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The active controller in one quorum epoch.
+ * Makes the cluster's metadata decisions for as long as this node leads one epoch of the controller
+ * quorum. It passes each request to the class with the relevant rules, appends the resulting
+ * records to the metadata log, and runs periodic work such as fencing brokers whose heartbeats have
+ * stopped.
  *
- * <p>It decides on its latest image, including uncommitted records, because it is the only writer.
- * Its answers contain only committed facts, because another controller may not have the rest.
+ * <p>Because it is the log's only writer, it can base decisions on records that are not committed
+ * yet.
+ *
+ * <p>Invariant: a reply is sent only when the records that it depends on are committed, because
+ * uncommitted records may be lost in a failover.
  */
 final class ActiveController {
   private final int epoch;
@@ -77,9 +83,9 @@ final class ActiveController {
   private final ProducerIdAllocator producerIds;
   private final PendingReplies pending;
   private final UncleanElections uncleanElections;
-  private final LeaderRebalancer balance;
+  private final LeaderRebalancer leaderRebalancer;
   private final SelfHealing healing;
-  private final FeatureLevelChanges levels;
+  private final FeatureLevelChanges featureLevels;
   private final UnlimitedRetentionWarning unlimitedRetention = new UnlimitedRetentionWarning();
   private final Map<String, String> topicDefaults;
   private MetadataImage latest;
@@ -110,9 +116,10 @@ final class ActiveController {
     producerIds = new ProducerIdAllocator(latest.nextProducerId());
     pending = new PendingReplies(settings.maxPendingReplies());
     uncleanElections = new UncleanElections(latest, settings.sessionTimeout().toNanos());
-    balance = new LeaderRebalancer(settings.leaderBalanceInterval().toNanos(), nowNanos);
+    leaderRebalancer = new LeaderRebalancer(settings.leaderBalanceInterval().toNanos(), nowNanos);
     healing = new SelfHealing(settings.healing(), registration, planner);
-    levels = new FeatureLevelChanges(build, settings.raiseFeatureLevelAfter().toNanos(), nowNanos);
+    featureLevels =
+        new FeatureLevelChanges(build, settings.raiseFeatureLevelAfter().toNanos(), nowNanos);
     topicDefaults = settings.topicDefaults();
   }
 
@@ -130,7 +137,7 @@ final class ActiveController {
     FeaturesImage versions = latest.versions();
     ControllerResponse response =
         versions.allowsAllOf(requested.request())
-            ? answer(changes, effects, it -> decide(requested, it, nowNanos, effects))
+            ? answer(changes, effects, batch -> decide(requested, batch, nowNanos, effects))
             : null;
     if (response == null || !versions.allowsAllOf(changes.records())) {
       int needed = RequiredFeatureLevel.of(List.of(requested.request(), changes.records()));
@@ -195,9 +202,10 @@ final class ActiveController {
         () ->
             standbys
                 .toMove(changes.image(), nowNanos)
-                .forEach(it -> changes.reelect(it, PartitionLeaderElection::preferFirst)));
+                .forEach(
+                    partition -> changes.reelect(partition, PartitionLeaderElection::preferFirst)));
     attempt(changes, effects, () -> uncleanElections.decide(changes, nowNanos, effects));
-    attempt(changes, effects, () -> balance.step(changes, nowNanos));
+    attempt(changes, effects, () -> leaderRebalancer.step(changes, nowNanos));
     append(changes, effects);
   }
 
@@ -216,7 +224,7 @@ final class ActiveController {
 
   void checkLevel(ControllerInput.CheckLevel input, long nowNanos, List<ControllerEffect> effects) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-    attempt(changes, effects, () -> levels.step(input.voters(), changes, nowNanos, effects));
+    attempt(changes, effects, () -> featureLevels.step(input.voters(), changes, nowNanos, effects));
     append(changes, effects);
   }
 
@@ -318,7 +326,7 @@ final class ActiveController {
       return NodeChanges.change(r.brokerId(), node -> node.with(r.disk()), changes);
     }
     if (request instanceof ControllerRequest.RaiseLevel) {
-      return levels.raise(changes, effects);
+      return featureLevels.raise(changes, effects);
     }
     if (request instanceof ControllerRequest.UnpinTopic r) {
       return PartitionReassignment.unpin(r.topic(), changes);
@@ -351,7 +359,7 @@ final class ActiveController {
     ControllerResponse response = IsrAlteration.alter(request, changes);
     if (response instanceof ControllerResponse.PartitionAltered altered
         && altered.error() == ErrorCode.NONE) {
-      balance.isrChanged(altered.state(), now);
+      leaderRebalancer.isrChanged(altered.state(), now);
     }
     return response;
   }
@@ -385,9 +393,10 @@ final class ActiveController {
     if (broker != null && broker.epoch() == heartbeat.brokerEpoch()) {
       sessions.recordHeartbeat(broker.id(), nowNanos);
       if (broker.fenced() && !heartbeat.wantShutdown()) {
-        // Others end a broker that stays fenced. It learns of its return from the metadata.
+        // Unfence the broker despite the overload, because other nodes down a node that stays
+        // fenced. The broker learns the result from the metadata.
         MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-        answer(changes, effects, it -> decide(requested, it, nowNanos, effects));
+        answer(changes, effects, batch -> decide(requested, batch, nowNanos, effects));
         append(changes, effects);
       }
     }

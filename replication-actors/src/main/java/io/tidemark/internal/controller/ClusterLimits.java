@@ -8,15 +8,19 @@ import io.tidemark.internal.metadata.MetadataImage;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
-/** The controller's limits, for monitoring. */
+/**
+ * Reports how close the cluster is to its fixed limits on partitions, nodes, ACLs and users, so
+ * that monitoring can warn before the controller rejects requests.
+ */
 public final class ClusterLimits {
   /** By name: how much of it is used, from 0 to 1. */
   public static final Map<String, ToDoubleFunction<MetadataImage>> RATIOS =
       Map.of(
-          "partitions", it -> (double) it.partitions().size() / NewPartitions.MAX_PARTITIONS_IN_ALL,
-          "nodes", it -> (double) it.brokers().size() / BrokerRegistration.MAX_BROKERS,
-          "acls", it -> (double) it.acls().all().size() / AclChanges.MAX_ACLS,
-          "users", it -> (double) it.settings().all().size() / SettingsChanges.MAX_OWNERS);
+          "partitions",
+              image -> (double) image.partitions().size() / NewPartitions.MAX_PARTITIONS_IN_ALL,
+          "nodes", image -> (double) image.brokers().size() / BrokerRegistration.MAX_BROKERS,
+          "acls", image -> (double) image.acls().all().size() / AclChanges.MAX_ACLS,
+          "users", image -> (double) image.settings().all().size() / SettingsChanges.MAX_OWNERS);
 
   private ClusterLimits() {}
 }

@@ -23,11 +23,13 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The controller as a deterministic state machine. It decides, and its actor writes records and
- * sends answers. Not thread-safe. It uses no clock, randomness or I/O.
+ * The entry point to the controller's logic, which turns requests and timer ticks into metadata
+ * records and replies. It uses no clock, randomness or I/O, so it also runs in the deterministic
+ * simulator. Not thread-safe.
  *
- * <p>States: inactive → active (Activated) → inactive (Deactivated). While it is active, an
- * Activated with a newer epoch does both. Only the log carries state from one epoch to the next.
+ * <p>Every node has an instance, but it rejects requests with NOT_CONTROLLER unless the node leads
+ * the controller quorum. Each leadership gets a new {@link ActiveController}, so only the metadata
+ * log carries state from one epoch to the next.
  */
 public final class ControllerCore {
   private final ControllerSettings settings;
@@ -62,28 +64,31 @@ public final class ControllerCore {
    */
   public List<ControllerEffect> on(ControllerInput input, long nowNanos) {
     List<ControllerEffect> effects = new ArrayList<>();
-    ifActive(it -> it.runs(nowNanos));
+    ifActive(controller -> controller.runs(nowNanos));
     if (input instanceof Activated activated) {
       deactivate(effects);
       active = new ActiveController(activated, settings, planner, build, nowNanos);
     } else if (input instanceof Deactivated) {
       deactivate(effects);
     } else if (input instanceof Requested requested) {
-      answer(requested.token(), effects, it -> it.requested(requested, nowNanos, effects));
+      answer(
+          requested.token(),
+          effects,
+          controller -> controller.requested(requested, nowNanos, effects));
     } else if (input instanceof ControllerInput.Decide decide) {
-      answer(decide.token(), effects, it -> it.decided(decide, effects));
+      answer(decide.token(), effects, controller -> controller.decided(decide, effects));
     } else if (input instanceof Committed committed) {
-      ifActive(it -> it.committed(committed.highWatermark(), effects));
+      ifActive(controller -> controller.committed(committed.highWatermark(), effects));
     } else if (input instanceof Tick) {
-      ifActive(it -> it.tick(nowNanos, effects));
+      ifActive(controller -> controller.tick(nowNanos, effects));
     } else if (input instanceof ControllerInput.Heal heal) {
-      ifActive(it -> it.heal(heal, nowNanos, effects));
+      ifActive(controller -> controller.heal(heal, nowNanos, effects));
     } else if (input instanceof ControllerInput.CheckLevel check) {
-      ifActive(it -> it.checkLevel(check, nowNanos, effects));
+      ifActive(controller -> controller.checkLevel(check, nowNanos, effects));
     } else if (input instanceof LogEndReported report) {
-      ifActive(it -> it.reported(report));
+      ifActive(controller -> controller.reported(report));
     } else if (input instanceof ControlRecordAppended appended) {
-      ifActive(it -> it.controlRecordAppended(appended.offset()));
+      ifActive(controller -> controller.controlRecordAppended(appended.offset()));
     } else {
       throw new IllegalArgumentException("unknown input " + input);
     }

@@ -7,7 +7,11 @@ import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import java.util.List;
 
-/** Runs steps of the controller. If one throws, a fault replaces its records and effects. */
+/**
+ * Keeps a bug in one decision from crashing the active controller or leaving a partial change in
+ * the metadata. If the decision throws, its records and effects are discarded, the exception is
+ * reported, and the requester gets an error.
+ */
 final class ControllerExceptionGuard {
   private ControllerExceptionGuard() {}
 

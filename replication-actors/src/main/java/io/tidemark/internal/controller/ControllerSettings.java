@@ -6,6 +6,8 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
+ * The timeouts, limits and topic defaults that a node uses while it is the active controller.
+ *
  * @param sessionTimeout a broker without a heartbeat for this long is fenced. A shorter time
  *     detects dead brokers sooner, a longer time tolerates longer pauses. A wrong decision costs a
  *     change of leader, but never data

@@ -7,7 +7,10 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 
-/** Answers that wait until the facts in them are committed, ordered by offset. */
+/**
+ * Queues the active controller's replies until the metadata records that they depend on are
+ * committed. An earlier reply could confirm a change that a controller failover then loses.
+ */
 final class PendingReplies {
   private final int limit;
   private final Queue<Waiting> waiting = new ArrayDeque<>();

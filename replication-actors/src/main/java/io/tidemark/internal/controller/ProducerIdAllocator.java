@@ -7,8 +7,10 @@ import io.tidemark.internal.protocol.controller.ControllerResponse.ProducerIdGiv
 import io.tidemark.internal.protocol.metadata.MetadataRecord.ProducerIdsGiven;
 
 /**
- * Assigns producer IDs. It reserves them in blocks, so that most IDs need no record. A new
- * controller starts a new block, and the rest of the old one is never used (KIP-730).
+ * Assigns unique IDs to idempotent and transactional producers, on the active controller. It
+ * reserves IDs in blocks, so that most requests need no record in the metadata log. A new
+ * controller cannot know which IDs of the last block were assigned, so it starts a new block
+ * (KIP-730).
  */
 final class ProducerIdAllocator {
   static final int BLOCK = 1_000;
@@ -23,7 +25,7 @@ final class ProducerIdAllocator {
 
   ControllerResponse give(MetadataBatchBuilder changes) {
     if (next == end) {
-      // A restore skips the IDs of the backup.
+      // A restore may have advanced the next ID past those that the backup's producers used.
       next = Math.max(next, changes.image().nextProducerId());
       end = next + BLOCK;
       changes.add(new ProducerIdsGiven(end));

@@ -16,7 +16,10 @@ import org.pcollections.PSet;
 import org.pcollections.PSortedSet;
 import org.pcollections.TreePSet;
 
-/** The access rules of a cluster, and their meaning, which is that of Kafka. Immutable. */
+/**
+ * An immutable view of the cluster's ACLs, which each node uses to authorize clients' requests. As
+ * in Kafka, access is granted if some rule allows it and no rule denies it.
+ */
 public final class AclsImage {
   static final AclsImage NONE = new AclsImage(TreePSet.empty(), HashTreePMap.empty());
 

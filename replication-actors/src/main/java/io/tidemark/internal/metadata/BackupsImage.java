@@ -13,10 +13,13 @@ import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
 /**
- * The state of backups and restores in the metadata.
+ * The part of the cluster's metadata that describes backups and restores. It lets a new controller
+ * continue this work after a failover, and tells every node which requests and background tasks
+ * must wait for a restore.
  *
- * @param topics the restored topics until the restore is finished; true while one is being filled
- * @param orders by node, until the new cluster is restored
+ * @param topics the restored topics until the restore is finished; true while a topic's replicas
+ *     are still downloading its records
+ * @param orders each node's {@code tidemark.restore} settings, until the new cluster is restored
  */
 public record BackupsImage(
     BackupStatus status,
@@ -35,12 +38,18 @@ public record BackupsImage(
           RestoreOrigin.NONE,
           StoreOwnership.NONE);
 
-  /** Returns whether the cluster serves no calls, because it must restore itself first. */
+  /**
+   * Returns whether the cluster rejects applications' requests, because its restore at startup is
+   * incomplete, or a restore was cancelled.
+   */
   public boolean isClosed() {
     return !orders.isEmpty() || restore.cancelled();
   }
 
-  /** Stays true under a controller without {@code tidemark.backup.url}. */
+  /**
+   * Returns whether the cluster has ever used a backup store. This stays true even if the current
+   * controller lacks {@code tidemark.backup.url}.
+   */
   public boolean hasHadStore() {
     return status.enabled()
         || writer.mark().number() > 0
@@ -53,7 +62,8 @@ public record BackupsImage(
   }
 
   /**
-   * Any unfinished restore may be a copy for practice, and nobody can undo a call to the outside.
+   * Returns whether the external calls of a restored topic's state machines are paused. Until the
+   * restore is finished, it may be only a drill, and external calls cannot be undone.
    */
   public boolean holdsCalls(UUID topicId) {
     return topics.containsKey(topicId);
@@ -86,12 +96,14 @@ public record BackupsImage(
         writer);
   }
 
-  BackupsImage with(MetadataRecord.RestoreOrdered it) {
+  BackupsImage with(MetadataRecord.RestoreOrdered ordered) {
     return new BackupsImage(
         status,
         restore,
         topics,
-        !it.order().exists() ? orders.minus(it.brokerId()) : orders.plus(it.brokerId(), it.order()),
+        !ordered.order().exists()
+            ? orders.minus(ordered.brokerId())
+            : orders.plus(ordered.brokerId(), ordered.order()),
         origin,
         writer);
   }

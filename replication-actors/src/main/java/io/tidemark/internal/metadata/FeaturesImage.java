@@ -7,9 +7,11 @@ import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
 /**
- * The cluster's feature level, and what its nodes run (KIP-778).
+ * The part of the cluster's metadata that makes rolling upgrades safe: the release that each broker
+ * runs, and the cluster's feature level. Like Kafka's metadata version (KIP-778), the level
+ * determines which record and message formats may be used.
  *
- * <p>Invariant: the level never falls, and each build here supports it.
+ * <p>Invariant: the level never decreases, and every registered broker supports it.
  *
  * @param builds of the registered brokers, by ID
  */
@@ -23,7 +25,7 @@ public record FeaturesImage(FeatureLevel level, PMap<Integer, BuildVersion> buil
 
   /** Returns whether all parts of these records or of this message may be used. */
   public boolean allowsAllOf(Object value) {
-    // The first check saves a walk through the records of a large fail-over.
+    // The first check saves a walk through the records of a large failover.
     return allows(BuildVersion.CURRENT.maxLevel()) || allows(RequiredFeatureLevel.of(value));
   }
 

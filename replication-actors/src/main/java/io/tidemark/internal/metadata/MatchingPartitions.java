@@ -7,7 +7,11 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** The partitions whose state meets a condition. It must get every change since the empty image. */
+/**
+ * Maintains the set of partitions whose state meets a condition, such as having no leader, without
+ * scanning all partitions after each metadata change. The caller must pass it every {@link
+ * MetadataChange}, beginning with the empty metadata.
+ */
 public final class MatchingPartitions {
   private final Predicate<PartitionState> condition;
   private final Set<PartitionId> matching = new LinkedHashSet<>();

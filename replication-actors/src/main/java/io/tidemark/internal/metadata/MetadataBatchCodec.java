@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Converts between metadata records and record batches. A pure core. */
+/**
+ * Packs the controller's metadata records into the Kafka record batches that the metadata log
+ * stores, and applies such batches to a {@link MetadataImage}.
+ */
 public final class MetadataBatchCodec {
   private static final int INITIAL_BYTES = 1_024;
 
@@ -64,7 +67,10 @@ public final class MetadataBatchCodec {
     return new MetadataChange(image, next, partitions);
   }
 
-  /** A level below this build's is no obstacle here, because a later record may raise it. */
+  /**
+   * Stops at a feature level that is too new for this release, whose records it could misread. A
+   * level that is too old is accepted here, because a later record may raise it.
+   */
   private static void checkLevel(MetadataRecord record) {
     if (record instanceof MetadataRecord.FeatureLevelSet set
         && set.level().number() > BuildVersion.CURRENT.maxLevel()) {

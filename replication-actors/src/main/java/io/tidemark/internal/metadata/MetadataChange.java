@@ -6,8 +6,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Committed records that a node has applied. The node publishes this on its event stream. Handle
- * only the named partitions: then the cost of a change does not depend on the size of the cluster.
+ * The cluster's metadata before and after a node has applied some committed records. The node
+ * publishes this on its actor system's event stream. The affected partitions are listed, so that
+ * subscribers need not scan all partitions after each change.
  *
  * @param partitions all that were created, changed or deleted, or whose topic's settings changed
  */

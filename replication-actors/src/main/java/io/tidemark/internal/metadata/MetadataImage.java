@@ -54,7 +54,8 @@ import org.pcollections.TreePMap;
  * @param versions the feature level, and the builds of the brokers
  * @param nodes the modes of nodes, and other facts that outlast their registrations
  * @param settings those that were changed at run time
- * @param hostings by the names of present and removed topics with standbys
+ * @param hostings which nodes run each state machine type or the entity journal, by topic name;
+ *     removed types keep an entry
  */
 public record MetadataImage(
     long nextOffset,
@@ -238,7 +239,10 @@ public record MetadataImage(
     return hostings.getOrDefault(topic, StateMachineHosts.NONE);
   }
 
-  /** The processes that run the topic's state. One that is down counts until it is replaced. */
+  /**
+   * Returns the node processes that have started this topic's state machine type or journal. A
+   * process that is down counts until its node registers again or is unregistered.
+   */
   public List<StateMachineHosts.Host> hostsOf(String topic) {
     return hosting(topic).hosts().stream().filter(this::isRegistered).toList();
   }

@@ -12,8 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Stores an image as the shortest list of records that produces it, in one record batch with its
- * checksum (KIP-630). A pure core.
+ * Serializes a whole {@link MetadataImage}, for snapshots of the metadata log (KIP-630) and for
+ * backups. The result is one checksummed batch of ordinary metadata records that rebuild the image
+ * from scratch, so snapshots need no format of their own.
  */
 public final class MetadataSnapshotCodec {
   private MetadataSnapshotCodec() {}
@@ -59,7 +60,7 @@ public final class MetadataSnapshotCodec {
     }
     image
         .hostings()
-        .forEach((topic, it) -> records.add(new MetadataRecord.HostingChanged(topic, it)));
+        .forEach((topic, hosts) -> records.add(new MetadataRecord.HostingChanged(topic, hosts)));
     records.addAll(image.backups().records());
     records.addAll(image.nodes().records());
     image

@@ -13,11 +13,15 @@ import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
 /**
- * The facts about nodes that outlast their registrations.
+ * The part of the cluster's metadata about nodes that must survive their restarts, such as whether
+ * an operator is draining a node. It is separate from {@link RegisteredBroker}, which is replaced
+ * each time a node starts.
  *
  * @param states by broker ID; a broker without an entry is {@link NodeState#ACTIVE}
- * @param seenOffsets how much of the metadata log each directory is known to have had
- * @param survivor the broker on which the quorum was last recovered; −1 for none
+ * @param seenOffsets how much of the metadata log each directory is known to have stored; a shorter
+ *     log reveals a disk that was rolled back
+ * @param survivor the broker from which an operator last rebuilt the controller quorum by force; −1
+ *     for none
  */
 public record NodesImage(
     PMap<Integer, NodeState> states, Map<UUID, Long> seenOffsets, int survivor) {

@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A registered broker.
+ * A broker's entry in the cluster's metadata: how to reach it, and whether the controller considers
+ * it alive. Each start of the broker's process replaces the entry.
  *
  * @param epoch offset of its registration record, so different for each incarnation (KIP-380)
  * @param incarnation a new ID for each start of the process
@@ -45,7 +46,10 @@ public record RegisteredBroker(
     return address.substring(0, address.lastIndexOf(':'));
   }
 
-  /** A hash of its ID and its address. A copy of its directory runs under another one. */
+  /**
+   * A hash of the broker's ID and address. It helps to recognize a cloned cluster, whose brokers
+   * have the same IDs at other addresses.
+   */
   public int addressHash() {
     return (id + "@" + address).hashCode();
   }

@@ -9,7 +9,11 @@ import java.util.TreeMap;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
-/** The settings that operators have changed at run time. They have Kafka's names. */
+/**
+ * The part of the cluster's metadata that holds settings which operators change without a restart,
+ * such as replication throttles, client quotas and SCRAM credentials. They are grouped by the
+ * broker or user to which they apply, and use Kafka's names where Kafka has the setting.
+ */
 public record RuntimeSettings(PMap<SettingsOwner, Map<String, String>> all) {
   /** Bytes a second that a broker sends to replicas that are not in sync. */
   public static final String LEADER_RATE = "leader.replication.throttled.rate";

@@ -1,9 +1,10 @@
 package io.tidemark.internal.metadata;
 
 /**
- * How much of a tiered topic stays on the disks after its upload (KIP-405).
+ * How much data a topic with tiered storage keeps on the brokers' disks after uploading it to the
+ * object store (KIP-405).
  *
- * @param localBytes of each partition, at least; −1 for all
- * @param localMs for this long, at least; −1 for ever
+ * @param localBytes the minimum size that each partition keeps locally; −1 keeps everything
+ * @param localMs the minimum time for which records stay local; −1 keeps them forever
  */
 public record TieredStorageConfig(long localBytes, long localMs) {}

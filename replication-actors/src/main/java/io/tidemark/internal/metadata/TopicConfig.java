@@ -87,7 +87,8 @@ public record TopicConfig(
           "segment.ms");
 
   /**
-   * A batch of the metadata log must fit into a message, and has the settings as they are given.
+   * Limits the length of a setting's value, because values are stored verbatim in a batch of the
+   * metadata log, which must fit into one message.
    */
   public static final int MAX_VALUE_LENGTH = 100;
 

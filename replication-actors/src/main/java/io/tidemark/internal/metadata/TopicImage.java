@@ -7,7 +7,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * One creation of a topic.
+ * A topic's entry in the cluster's metadata, with its partition count and settings. A topic that is
+ * deleted and created again has a new ID, so that old logs are never mistaken for the new topic's.
  *
  * @param id a new ID each time a topic with this name is created
  * @param partitions number of partitions; they are numbered from 0

@@ -4,7 +4,9 @@ import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.record.ProducerIds;
 
 /**
- * The effects of restores on one topic, for its replicas and coordinators.
+ * Tells a topic's replicas and coordinators how a restore from a backup affects them: whether to
+ * download the backup, reject writes or pause retention. It also identifies the producers from
+ * before the restore, which must be rejected: those with an ID below {@code fencedBelow}.
  *
  * @param source the restore from whose backup the replicas read; null when they do not
  * @param sealed whether leaders reject writes, because a restore may replace the topic

@@ -10,17 +10,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Tells the nodes of this cluster from those of other clusters, and from copies.
+ * Decides whether this node may talk to a peer, by checking that the peer belongs to the same
+ * cluster and does not run on a clone of a node's data directory.
  *
- * <p>The cluster ID keeps strangers out, as in KIP-595. A copy has the same IDs as a node that has
- * moved. But the settings of a moved node name this cluster's nodes, and its directory has stopped
- * at the old address.
+ * <p>The cluster ID keeps out the nodes of other clusters, as in KIP-595. But a clone, such as a
+ * staging node started from a snapshot of a production disk, has the same IDs as a node that has
+ * legitimately moved to a new address. This check accepts a move only if the peer's configured
+ * voter addresses are mostly known in this cluster, and the original no longer appears to run at
+ * the old address.
  *
  * @param image this node's committed metadata
- * @param metAt where the quorum has last accepted each broker. A voter that has moved may be needed
- *     for the majority that registers its move
+ * @param metAt the address from which the quorum last accepted a message of each broker. A voter
+ *     that has moved may be needed for the majority that registers its move
  * @param works whether this node's quorum has recently committed a record
- * @param isVouched whether this node, if it is new, may join although the settings differ
+ * @param isVouched whether this node, if it is new, may join the peer's cluster although their
+ *     configured voters differ, because most of its own configured voters support that choice
  */
 public record ClusterIdentityCheck(
     NodeIdentity self,
@@ -29,7 +33,7 @@ public record ClusterIdentityCheck(
     boolean works,
     boolean isVouched)
     implements IdentityCheck {
-  private static final String FORK =
+  private static final String FORK_ADVICE =
       "stop the copy, and make it a cluster of its own with 'tidemark quorum fork'";
 
   @Override
@@ -38,26 +42,32 @@ public record ClusterIdentityCheck(
   }
 
   /**
-   * @param wasAsked whether this node has chosen the peer. Its metadata may be too old to know it
+   * @param wasAsked whether this node contacted the peer first. The check is then more lenient,
+   *     because this node's metadata may be too old to know the peer
    */
   public Optional<Rejection> check(NodeIdentity peer, boolean wasAsked) {
     if (!peer.belongsToNode()) {
-      return self.cluster() == null || self.continues(peer) ? Optional.empty() : foreign(peer);
+      return self.cluster() == null || self.continues(peer)
+          ? Optional.empty()
+          : rejectAsForeign(peer);
     }
     boolean hasOtherGeneration =
         self.cluster() != null
             && peer.cluster() != null
             && self.generation() != peer.generation()
             && Math.min(self.generation(), peer.generation()) != NodeIdentity.ANY_GENERATION;
-    return hasOtherGeneration ? foreign(peer) : checkMember(peer, wasAsked);
+    return hasOtherGeneration ? rejectAsForeign(peer) : checkMember(peer, wasAsked);
   }
 
-  /** For the quorum, which also talks to other generations: see {@link StaleDirectoryCheck}. */
+  /**
+   * Checks the sender of a quorum message. Unlike {@link #check}, this accepts peers from before or
+   * after a forced recovery, which {@link StaleDirectoryCheck} then handles.
+   */
   public Optional<Rejection> checkMember(NodeIdentity peer, boolean wasAsked) {
     if (self.cluster() != null
         && peer.cluster() != null
         && !peer.cluster().equals(self.cluster())) {
-      return foreign(peer);
+      return rejectAsForeign(peer);
     }
     if (!wasAsked && isUnknownSurvivor(peer)) {
       return reject(
@@ -69,21 +79,23 @@ public record ClusterIdentityCheck(
       return checkAsNew(peer, wasAsked);
     }
     if (self.directory().equals(peer.directory())) {
-      return peer.address().equals(self.address()) ? Optional.empty() : copy(peer, self.address());
+      return peer.address().equals(self.address())
+          ? Optional.empty()
+          : rejectAsClone(peer, self.address());
     }
     RegisteredBroker known = image.brokers().get(peer.id());
-    if (known != null && hasRunApart(peer, known)) {
+    if (known != null && hasRunInClonedCluster(peer, known)) {
       return reject(
           peer,
           true,
           "runs on a copy of its directory that was used in another cluster; give it the original or an empty directory, or "
-              + FORK);
+              + FORK_ADVICE);
     }
     if (known != null && known.address().equals(peer.address())) {
       return Optional.empty();
     }
     if (known != null && hasNewerGeneration(peer) && !isExpected(peer)) {
-      return copy(peer, known.address());
+      return rejectAsClone(peer, known.address());
     }
     if (known != null && known.directoryId().equals(peer.directory())) {
       return checkMove(peer, known);
@@ -94,10 +106,13 @@ public record ClusterIdentityCheck(
             peer,
             true,
             "has no node of %s in tidemark.controller.voters; correct that setting, or %s"
-                .formatted(self.history(), FORK));
+                .formatted(self.history(), FORK_ADVICE));
   }
 
-  /** Without metadata, only the settings show that a survivor may have a new address. */
+  /**
+   * Returns whether the peer has had a forced quorum recovery at an address that this node's
+   * settings lack. Without metadata, this node cannot tell such a peer from a recovered clone.
+   */
   private boolean isUnknownSurvivor(NodeIdentity peer) {
     return hasNewerGeneration(peer)
         && image.brokers().isEmpty()
@@ -109,8 +124,11 @@ public record ClusterIdentityCheck(
     return self.generation() >= 0 && peer.generation() > self.generation();
   }
 
-  /** Such a directory has other records under the same epochs, and its log may be the longest. */
-  private boolean hasRunApart(NodeIdentity peer, RegisteredBroker known) {
+  /**
+   * Returns whether the peer's directory has been used in a cloned cluster. Its log then has
+   * different records under the same epochs, and could win an election by being the longest.
+   */
+  private boolean hasRunInClonedCluster(NodeIdentity peer, RegisteredBroker known) {
     NodeIdentity.Registered last = peer.registered();
     if (last == null
         || peer.generation() != self.generation()
@@ -127,7 +145,10 @@ public record ClusterIdentityCheck(
     return contradicts || (comesFromElsewhere && !hasJustMoved);
   }
 
-  /** Another cluster may have this node's address, or one of its voters', from the past. */
+  /**
+   * Checks a peer while this node has no cluster ID yet. The configured voters must match, because
+   * addresses are reused, and an unrelated cluster may still try to reach this one.
+   */
   private Optional<Rejection> checkAsNew(NodeIdentity peer, boolean wasAsked) {
     long shared = sharedVoters(peer);
     boolean isMeant =
@@ -144,7 +165,7 @@ public record ClusterIdentityCheck(
   private Optional<Rejection> checkMove(NodeIdentity peer, RegisteredBroker known) {
     boolean originalWentOn = peer.endOffset() < image.nodes().seenOffset(peer.directory());
     if (2 * familiarVoters(peer) < peer.voters().size() || (originalWentOn && !isExpected(peer))) {
-      return copy(peer, known.address());
+      return rejectAsClone(peer, known.address());
     }
     return works && !known.fenced() && !peer.address().equals(metAt.get(peer.id()))
         ? reject(peer, false, "has a directory that still runs at " + known.address())
@@ -178,7 +199,7 @@ public record ClusterIdentityCheck(
     return peer.voters().stream().filter(known::contains).count();
   }
 
-  private Optional<Rejection> foreign(NodeIdentity peer) {
+  private Optional<Rejection> rejectAsForeign(NodeIdentity peer) {
     return reject(
         peer,
         true,
@@ -186,12 +207,12 @@ public record ClusterIdentityCheck(
             .formatted(peer.history(), self.address(), self.history()));
   }
 
-  private static Optional<Rejection> copy(NodeIdentity peer, String original) {
+  private static Optional<Rejection> rejectAsClone(NodeIdentity peer, String original) {
     return reject(
         peer,
         true,
         "runs on a copy of the directory at %s; %s. If a voter has moved, name its new address in tidemark.controller.voters on all nodes"
-            .formatted(original, FORK));
+            .formatted(original, FORK_ADVICE));
   }
 
   private static Optional<Rejection> reject(NodeIdentity peer, boolean lasts, String reason) {

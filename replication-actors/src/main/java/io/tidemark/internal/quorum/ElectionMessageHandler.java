@@ -23,11 +23,18 @@ import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.quorum.model.QuorumStep;
 import java.util.List;
 
-/** Handles messages about epochs, votes and leaders. */
+/**
+ * Handles the Raft election messages that a member of the controller quorum receives: requests for
+ * votes and pre-votes, their responses, and a leader's announcements that its epoch begins or ends.
+ * It decides how to react, and {@link RoleTransitions} carries out the change of role.
+ *
+ * <p>Invariant: a member votes for at most one candidate per epoch, and only if that candidate's
+ * log is at least as up to date as its own.
+ */
 final class ElectionMessageHandler {
   /**
-   * Divisor of the election timeout: within this part of it, members that see a leader die take
-   * turns.
+   * Voters that see the leader die stagger their candidacies over the election timeout divided by
+   * this value, to avoid a split vote.
    */
   private static final int SUSPICION_SPREAD = 5;
 
@@ -53,9 +60,9 @@ final class ElectionMessageHandler {
     } else if (request.epoch() < roles.epoch()) {
       answer(token, request, ErrorCode.FENCED_LEADER_EPOCH, false, step);
     } else if (request.preVote()) {
-      boolean content =
+      boolean hasLiveLeader =
           roles.state == LEADER || (roles.state == FOLLOWER && roles.following.trustsLeader());
-      answer(token, request, ErrorCode.NONE, !content && isUpToDate(request), step);
+      answer(token, request, ErrorCode.NONE, !hasLiveLeader && isUpToDate(request), step);
     } else {
       vote(token, request, step);
     }
@@ -74,15 +81,15 @@ final class ElectionMessageHandler {
 
   private void vote(long token, VoteRequest request, QuorumStep step) {
     QuorumVote own = roles.voteStore.vote();
-    boolean newer = request.epoch() > own.epoch();
-    boolean again =
-        !newer
+    boolean isNewerEpoch = request.epoch() > own.epoch();
+    boolean isRepeatedRequest =
+        !isNewerEpoch
             && own.votedFor() == request.candidateId()
             && request.candidateDirectory().equals(own.votedDirectory());
-    boolean free = newer || again || own.votedFor() == NO_NODE;
-    boolean leaderless = newer || own.leaderId() == NO_NODE;
-    boolean granted = free && leaderless && isUpToDate(request);
-    if (!newer && (again || !granted)) {
+    boolean isVoteAvailable = isNewerEpoch || isRepeatedRequest || own.votedFor() == NO_NODE;
+    boolean leaderless = isNewerEpoch || own.leaderId() == NO_NODE;
+    boolean granted = isVoteAvailable && leaderless && isUpToDate(request);
+    if (!isNewerEpoch && (isRepeatedRequest || !granted)) {
       answer(token, request, ErrorCode.NONE, granted, step);
       return;
     }

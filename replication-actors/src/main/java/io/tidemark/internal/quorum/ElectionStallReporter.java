@@ -11,9 +11,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Reports which voters are missing while there is no controller. Without a controller, no node can
- * join and no partition can get a new leader. The first report comes after 5 s, then one every
- * minute.
+ * Logs a warning that names the missing voters while the controller quorum cannot elect a leader.
+ * Operators need to know which nodes to start, because without a controller no node can join and no
+ * partition can get a new leader. The first warning comes after 5 s, and is repeated every minute.
  */
 final class ElectionStallReporter {
   private static final long NANOS_PER_SECOND = 1_000_000_000;

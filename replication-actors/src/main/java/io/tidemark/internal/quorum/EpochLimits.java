@@ -3,9 +3,12 @@ package io.tidemark.internal.quorum;
 import io.tidemark.internal.log.LogState;
 
 /**
- * Limits epochs to those that elections can have reached. Each election increases the epoch by one,
- * so an epoch far above the known ones is damaged. A member that accepted it could follow no
- * leader, and near 2³¹ no further election would be possible.
+ * Detects corrupt epochs (Raft terms) in the controller quorum's messages and in a member's stored
+ * vote.
+ *
+ * <p>Raft members adopt any higher epoch that they see, so one corrupt value near 2³¹ would spread
+ * and make further elections impossible. Because each election increases the epoch only by one, an
+ * epoch that is millions above the known ones is treated as corrupt.
  */
 public final class EpochLimits {
   /**

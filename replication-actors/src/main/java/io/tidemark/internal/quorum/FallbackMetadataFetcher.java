@@ -24,11 +24,15 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Reads the metadata from the quorum's leader while this member's own log hangs or has failed. So
- * its node still finds the controller, keeps its session, and learns of new leaders and ACLs.
+ * Fetches metadata from the controller quorum's leader straight into memory while this node's copy
+ * of the metadata log cannot be written.
  *
- * <p>Invariant: it fetches as a consumer does. It gets only committed records, and acknowledges and
- * promises nothing. So it needs no disk, and has no part in any election or commit.
+ * <p>Normally a node applies metadata only after storing it. Without this fallback, a node with a
+ * hanging or failed disk would lose track of the active controller, and would not learn of new
+ * partition leaders and ACLs.
+ *
+ * <p>Invariant: it fetches as a consumer does, so it receives only committed records and
+ * acknowledges nothing. It therefore has no influence on any election or commit.
  */
 final class FallbackMetadataFetcher {
   /** Far above the IDs of the member's own requests. */
@@ -50,14 +54,17 @@ final class FallbackMetadataFetcher {
   private boolean accepted;
 
   private boolean active;
-  private boolean pausing;
-  private int asked = RoleTransitions.NO_NODE;
+  private boolean backingOff;
+  private int targetVoter = RoleTransitions.NO_NODE;
   private int leader = RoleTransitions.NO_NODE;
   private int epoch;
   private final RequestIdGenerator ids = new RequestIdGenerator(FIRST_REQUEST_ID);
   private final RetryState fetching = new RetryState(ids);
 
-  /** Of the first attempt. Any voter may answer it, because committed records are the same. */
+  /**
+   * When the current fetch was first sent. An answer to any of its retries is accepted, because
+   * committed records are the same on all voters.
+   */
   private long askedAt;
 
   /**
@@ -111,12 +118,12 @@ final class FallbackMetadataFetcher {
       timeoutFactor = 1;
       leader = knownLeader == self ? RoleTransitions.NO_NODE : knownLeader;
       epoch = leader == RoleTransitions.NO_NODE ? 0 : knownEpoch;
-      asked = leader == RoleTransitions.NO_NODE ? nextVoter() : leader;
+      targetVoter = leader == RoleTransitions.NO_NODE ? nextVoter() : leader;
       fetch(step);
     } else if (fetching.isDue(step.now())) {
-      if (!pausing) {
+      if (!backingOff) {
         leader = RoleTransitions.NO_NODE;
-        asked = nextVoter();
+        targetVoter = nextVoter();
       }
       fetch(step);
     }
@@ -140,7 +147,9 @@ final class FallbackMetadataFetcher {
 
   private int nextVoter() {
     List<Integer> others = roles.voters.without(self).stream().map(Voter::id).toList();
-    return others.isEmpty() ? asked : others.get((others.indexOf(asked) + 1) % others.size());
+    return others.isEmpty()
+        ? targetVoter
+        : others.get((others.indexOf(targetVoter) + 1) % others.size());
   }
 
   private void fetch(QuorumStep step) {
@@ -148,12 +157,12 @@ final class FallbackMetadataFetcher {
         FetchRequest.reader(
             PartitionId.METADATA, -1, offset, settings.fetchMaxWaitMs(), settings.fetchMaxBytes());
     long id = await(step);
-    step.replicate(out -> out.add(new Send(id, asked, request)));
+    step.replicate(out -> out.add(new Send(id, targetVoter, request)));
   }
 
   private long await(QuorumStep step) {
     askedAt = fetching.isOpen() ? askedAt : step.now();
-    pausing = false;
+    backingOff = false;
     return fetching.send(step.now() + timeoutFactor * timeoutNanos());
   }
 
@@ -174,8 +183,10 @@ final class FallbackMetadataFetcher {
     if (error != ErrorCode.NONE && error != ErrorCode.SNAPSHOT_NEEDED) {
       int named = response.currentLeader().leaderId();
       leader = RoleTransitions.NO_NODE;
-      asked =
-          named == RoleTransitions.NO_NODE || named == self || named == asked ? nextVoter() : named;
+      targetVoter =
+          named == RoleTransitions.NO_NODE || named == self || named == targetVoter
+              ? nextVoter()
+              : named;
       backOff(step);
       return;
     }
@@ -191,7 +202,7 @@ final class FallbackMetadataFetcher {
       return;
     }
     snapshot = null;
-    if (take(response.records(), step)) {
+    if (acceptRecords(response.records(), step)) {
       fetch(step);
     } else {
       backOff(step);
@@ -207,12 +218,12 @@ final class FallbackMetadataFetcher {
     }
     fetching.end(step.now());
     leader = current.leaderId();
-    asked = leader;
+    targetVoter = leader;
     epoch = current.leaderEpoch();
   }
 
   /** Returns false when the records were damaged on their way. */
-  private boolean take(ByteBuffer records, QuorumStep step) {
+  private boolean acceptRecords(ByteBuffer records, QuorumStep step) {
     long end = offset;
     try {
       for (RecordBatch batch : RecordBatches.list(records.duplicate())) {
@@ -252,7 +263,7 @@ final class FallbackMetadataFetcher {
   }
 
   private void backOff(QuorumStep step) {
-    pausing = true;
+    backingOff = true;
     fetching.retryAt(step.now() + settings.retryBackoffNanos());
   }
 

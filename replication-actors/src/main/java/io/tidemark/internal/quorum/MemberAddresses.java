@@ -8,7 +8,11 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/** The addresses of the quorum's members: the latest that each member sent, or the recorded one. */
+/**
+ * Looks up the network addresses of the controller quorum's members. A node may restart at a new
+ * address, so the address that it last advertised takes priority over the one recorded in the
+ * metadata log.
+ */
 final class MemberAddresses {
   private final Supplier<VoterSet> voters;
   private final Map<Integer, String> advertised = new HashMap<>();

@@ -10,17 +10,21 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the voters for a member with an empty directory.
+ * Determines the voters of the controller quorum for a node that starts with an empty data
+ * directory.
  *
- * <p>Invariant: a directory becomes a voter in one of three ways only. All voters form the quorum
- * together, and all of them are empty. Or the recorded voters include it. Or it forms the quorum
- * alone, because an operator confirmed that there never was one. None of these applies to a wiped
- * directory, so it never votes twice in an epoch. The only voter of the settings can ask nobody, so
- * it first waits for a cluster that has grown from it.
+ * <p>The node cannot know by itself whether the cluster is new or its own disk was wiped, so it
+ * asks the configured voters. If any of them knows an existing quorum, the node adopts that
+ * quorum's voters. A new quorum is formed only if all configured voters report empty directories,
+ * or an operator confirms that there never was one. A node that is the only configured voter has
+ * nobody to ask, so it first waits briefly for an existing cluster to contact it.
+ *
+ * <p>Invariant: a wiped directory does not inherit its predecessor's right to vote, so no node
+ * votes twice in an epoch.
  */
 final class QuorumBootstrap {
   private final QuorumMember me;
-  private final Map<String, Voter> blank = new HashMap<>();
+  private final Map<String, Voter> emptyVoters = new HashMap<>();
 
   /** When this member forms the quorum alone, unless another member reports an existing one. */
   private long aloneAt = Long.MAX_VALUE;
@@ -28,7 +32,7 @@ final class QuorumBootstrap {
   QuorumBootstrap(QuorumMember me) {
     this.me = me;
     if (me.isAmongFirstVoters()) {
-      blank.put(me.address(), own());
+      emptyVoters.put(me.address(), own());
     }
   }
 
@@ -55,7 +59,7 @@ final class QuorumBootstrap {
       return response.voters();
     }
     if (response.blank() && me.voterAddresses().contains(response.address())) {
-      blank.put(
+      emptyVoters.put(
           response.address(), new Voter(response.id(), response.directoryId(), response.address()));
     }
     return ifAllBlank();
@@ -63,7 +67,9 @@ final class QuorumBootstrap {
 
   /** The voters that have not answered yet. */
   List<String> missing() {
-    return me.voterAddresses().stream().filter(address -> !blank.containsKey(address)).toList();
+    return me.voterAddresses().stream()
+        .filter(address -> !emptyVoters.containsKey(address))
+        .toList();
   }
 
   /**
@@ -71,14 +77,14 @@ final class QuorumBootstrap {
    * observer waits.
    */
   private List<Voter> ifAllBlank() {
-    long ids = blank.values().stream().map(Voter::id).distinct().count();
+    long ids = emptyVoters.values().stream().map(Voter::id).distinct().count();
     boolean all =
-        blank.containsKey(me.address())
+        emptyVoters.containsKey(me.address())
             && !me.namesOnlyItself()
-            && blank.keySet().containsAll(me.voterAddresses())
-            && ids == blank.size();
+            && emptyVoters.keySet().containsAll(me.voterAddresses())
+            && ids == emptyVoters.size();
     return all && me.bootstrap() == Bootstrap.TOGETHER
-        ? blank.values().stream().sorted(Comparator.comparingInt(Voter::id)).toList()
+        ? emptyVoters.values().stream().sorted(Comparator.comparingInt(Voter::id)).toList()
         : List.of();
   }
 }

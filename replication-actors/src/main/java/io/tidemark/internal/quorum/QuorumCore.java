@@ -29,13 +29,16 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * A member of the controller quorum, either a voter or an observer. It implements pull-based Raft
- * (KIP-595, KIP-853, KIP-996) as a function from inputs to effects. {@link QuorumState} lists its
- * states.
+ * Implements one node's part of the Raft protocol that replicates the metadata log and elects the
+ * active controller (KIP-595, KIP-853, KIP-996). The node is either a voter or an observer, which
+ * only copies the log. {@link QuorumState} lists its roles.
  *
- * <p>Invariant: while a promise (epoch, leader, vote, voters) is being written to disk, all other
- * inputs wait in order. They are handled after the promise is durable. The only exception is a
- * fetch, which may be referred to the leader at once.
+ * <p>This class converts inputs to effects and performs no I/O, so the same code runs in an actor
+ * and in the deterministic simulator.
+ *
+ * <p>Invariant: while election state (epoch, leader, vote or voters) is being written to disk,
+ * other inputs are queued in order, so that the member never acts on state that a crash could
+ * erase. The only exception is a fetch, which may be redirected to the leader at once.
  */
 public class QuorumCore {
   /** Maximum number of waiting inputs; further ones are dropped, as a network would. */
@@ -44,7 +47,7 @@ public class QuorumCore {
   /** The pause before a failed log is recovered, while the quorum may need this member. */
   private static final long RECOVER_NANOS = 500_000_000;
 
-  /** The same while the others have a leader. */
+  /** The pause before a failed log is recovered, while the other members have a leader. */
   private static final long RECOVER_LATER_NANOS = 2_000_000_000;
 
   private static final String NOT_LEADER = "this member does not lead the quorum";
@@ -56,12 +59,12 @@ public class QuorumCore {
   private final SnapshotScheduler snapshots;
   private final Deque<QuorumInput> waiting = new ArrayDeque<>();
   private final MemberAddresses addresses;
-  private final FallbackMetadataFetcher reader;
+  private final FallbackMetadataFetcher fallbackFetcher;
 
   /** When the log failed; −1 while it works or is being recovered. */
   private long failedAt = -1;
 
-  private boolean led;
+  private boolean wasLeader;
   private int reportedLeader = RoleTransitions.NO_NODE;
   private int reportedEpoch = -1;
   private String reportedAddress;
@@ -75,7 +78,7 @@ public class QuorumCore {
     this.me = me;
     this.roles = roles;
     this.addresses = new MemberAddresses(() -> roles.voters);
-    this.reader = new FallbackMetadataFetcher(me.self(), settings, roles);
+    this.fallbackFetcher = new FallbackMetadataFetcher(me.self(), settings, roles);
     this.elections = new ElectionMessageHandler(me, settings, roles);
     this.timeouts = new QuorumTimeoutHandler(me, settings, roles);
     this.snapshots = new SnapshotScheduler(settings.snapshotIntervalBytes(), roles);
@@ -97,9 +100,9 @@ public class QuorumCore {
     } else if (input instanceof QuorumInput.LogFailed) {
       roles.fail(step);
       failedAt = nowNanos;
-    } else if (input instanceof QuorumInput.Answered it
-        && FallbackMetadataFetcher.isOwn(it.requestId())) {
-      reader.answered(it.requestId(), it.response(), step);
+    } else if (input instanceof QuorumInput.Answered answer
+        && FallbackMetadataFetcher.isOwn(answer.requestId())) {
+      fallbackFetcher.answered(answer.requestId(), answer.response(), step);
     } else if (isListening() || !(input instanceof QuorumInput.TimePassed)) {
       waiting.add(input);
     }
@@ -109,8 +112,8 @@ public class QuorumCore {
     } else if (roles.leading != null && roles.leading.isHeldUpByDisk(nowNanos)) {
       roles.resignForDisk("holds up records that the other voters have flushed", step);
     }
-    reader.step(reportedLeader, reportedEpoch, step);
-    if (!isListening() && reader.leader() != RoleTransitions.NO_NODE) {
+    fallbackFetcher.step(reportedLeader, reportedEpoch, step);
+    if (!isListening() && fallbackFetcher.leader() != RoleTransitions.NO_NODE) {
       referToLeader(step);
     }
     if (nowNanos >= recoverAt()) {
@@ -127,7 +130,7 @@ public class QuorumCore {
    * member reads the next ones from the leader.
    */
   public void applied(long endOffset) {
-    reader.applied(endOffset);
+    fallbackFetcher.applied(endOffset);
   }
 
   /**
@@ -135,7 +138,7 @@ public class QuorumCore {
    * not delay that. This answer promises nothing.
    */
   private void referToLeader(QuorumStep step) {
-    CurrentLeader leader = new CurrentLeader(reader.leader(), reader.epoch());
+    CurrentLeader leader = new CurrentLeader(fallbackFetcher.leader(), fallbackFetcher.epoch());
     for (Iterator<QuorumInput> inputs = waiting.iterator(); inputs.hasNext(); ) {
       if (inputs.next() instanceof QuorumInput.Asked ask) {
         inputs.remove();
@@ -147,7 +150,8 @@ public class QuorumCore {
   }
 
   private long recoverAt() {
-    long pause = reader.leader() == RoleTransitions.NO_NODE ? RECOVER_NANOS : RECOVER_LATER_NANOS;
+    long pause =
+        fallbackFetcher.leader() == RoleTransitions.NO_NODE ? RECOVER_NANOS : RECOVER_LATER_NANOS;
     return failedAt < 0 ? Long.MAX_VALUE : failedAt + pause;
   }
 
@@ -278,7 +282,7 @@ public class QuorumCore {
   private void fetchAnswered(long requestId, FetchResponse response, QuorumStep step) {
     if (roles.following != null
         && roles.following.awaitsFetch(requestId)
-        && !moved(response.currentLeader(), step)) {
+        && !handleNewerEpoch(response.currentLeader(), step)) {
       roles.following.fetchAnswered(requestId, response, step);
     }
   }
@@ -288,7 +292,7 @@ public class QuorumCore {
    * elections cannot have reached that epoch, the answer is damaged, and this member asks again.
    * Otherwise a follower would wait forever for that epoch.
    */
-  private boolean moved(CurrentLeader current, QuorumStep step) {
+  private boolean handleNewerEpoch(CurrentLeader current, QuorumStep step) {
     return current.leaderEpoch() > epoch()
         && (!roles.isReachable(current.leaderEpoch(), step)
             || elections.observeEpoch(current.leaderEpoch(), current.leaderId(), step));
@@ -298,7 +302,7 @@ public class QuorumCore {
       long requestId, FetchSnapshotResponse response, QuorumStep step) {
     if (roles.following != null
         && roles.following.awaitsSnapshot(requestId)
-        && !moved(response.currentLeader(), step)) {
+        && !handleNewerEpoch(response.currentLeader(), step)) {
       roles.following.snapshotAnswered(response, step);
     }
   }
@@ -352,12 +356,17 @@ public class QuorumCore {
     }
   }
 
-  /** The member's own knowledge counts, unless its disk keeps it from learning more. */
+  /**
+   * Tells the node who leads the quorum. The fallback fetcher's view is used when a disk problem
+   * has left this member's own view out of date.
+   */
   private void publishLeader(QuorumStep step) {
     boolean readerKnowsMore =
-        !isListening() || leaderId() == RoleTransitions.NO_NODE || reader.epoch() > epoch();
-    if (reader.leader() != RoleTransitions.NO_NODE && readerKnowsMore) {
-      publishLeader(reader.leader(), reader.epoch(), step);
+        !isListening()
+            || leaderId() == RoleTransitions.NO_NODE
+            || fallbackFetcher.epoch() > epoch();
+    if (fallbackFetcher.leader() != RoleTransitions.NO_NODE && readerKnowsMore) {
+      publishLeader(fallbackFetcher.leader(), fallbackFetcher.epoch(), step);
     } else if (!roles.voteStore.isPending()) {
       publishLeader(leaderId(), epoch(), step);
     }
@@ -395,10 +404,10 @@ public class QuorumCore {
     }
     snapshots.askWhenDue(step);
     boolean usable = roles.leading != null && roles.leading.isUsable();
-    if (usable && !led) {
+    if (usable && !wasLeader) {
       step.add(new QuorumEffect.BecameLeader(roles.leading.epoch(), roles.leading.endOffset()));
     }
-    led = usable;
+    wasLeader = usable;
   }
 
   /** When {@link QuorumInput.TimePassed} is due, on the clock of {@code now}. */
@@ -406,7 +415,7 @@ public class QuorumCore {
     if (roles.state == QuorumState.STOPPED) {
       return Long.MAX_VALUE;
     }
-    long withoutDisk = Math.min(reader.nextDeadline(), recoverAt());
+    long withoutDisk = Math.min(fallbackFetcher.nextDeadline(), recoverAt());
     return isListening() ? Math.min(withoutDisk, timeouts.nextDeadline(now)) : withoutDisk;
   }
 

@@ -21,7 +21,14 @@ import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import java.util.function.Consumer;
 
-/** Follows one leader during one epoch, and suspects it when its answers stop. */
+/**
+ * The follower role of a controller quorum member during one epoch. It copies the leader's metadata
+ * log with the same {@link FollowerCore} as partitions use, and fetches a snapshot if the leader
+ * has deleted the records that it needs. It also tracks the fetch timeout, after which a voter
+ * starts an election.
+ *
+ * <p>Invariant: committed records are never truncated. If a leader demands that, the member stops.
+ */
 final class QuorumFollower {
   private final FollowerCore core;
   private final VoterSet voters;
@@ -36,7 +43,7 @@ final class QuorumFollower {
   /** The current fetch of the leader's snapshot, or null. The log does not change meanwhile. */
   private SnapshotFetcher snapshot;
 
-  private String broken;
+  private String fatalError;
 
   QuorumFollower(FollowerIdentity who, VoterSet voters, QuorumSettings settings, Start from) {
     this.core =
@@ -54,7 +61,7 @@ final class QuorumFollower {
   record Start(LogWriter writer, long committed, RequestIdGenerator ids) {}
 
   void start(QuorumStep step) {
-    renew(step);
+    renewFetchDeadline(step);
     run(step, out -> core.start(out));
   }
 
@@ -76,7 +83,7 @@ final class QuorumFollower {
 
   /** Why this member must stop; null while it works. */
   String broken() {
-    return broken;
+    return fatalError;
   }
 
   /**
@@ -93,14 +100,14 @@ final class QuorumFollower {
 
   void fetchAnswered(long requestId, FetchResponse response, QuorumStep step) {
     if (core.isAnswerTo(requestId) && response.error() == ErrorCode.SNAPSHOT_NEEDED) {
-      renew(step);
+      renewFetchDeadline(step);
       snapshot = new SnapshotFetcher(core.following(), settings, ids);
       snapshot.ask(step);
       return;
     }
     if (core.isAnswerTo(requestId) && response.error() == ErrorCode.NONE) {
       fetched = true;
-      renew(step);
+      renewFetchDeadline(step);
     }
     FetchResponse own = withOwnStart(response);
     run(step, out -> core.fetchAnswered(requestId, own, out));
@@ -128,7 +135,7 @@ final class QuorumFollower {
       return;
     }
     if (response.error() == ErrorCode.NONE) {
-      renew(step);
+      renewFetchDeadline(step);
     }
     QuorumLogSnapshot whole = snapshot.answered(response, step);
     if (whole == null) {
@@ -136,7 +143,7 @@ final class QuorumFollower {
     }
     long known = Math.max(committed, core.highWatermark());
     if (whole.endOffset() < known) {
-      broken =
+      fatalError =
           "leader %s of epoch %s wants to replace this log by a %s, but this log is committed up to offset %s"
               .formatted(leader(), core.following().leaderEpoch(), whole, known);
     } else {
@@ -151,7 +158,7 @@ final class QuorumFollower {
 
   /** A slow local disk must not look like a silent leader. */
   void persisted(LogEvent event, QuorumStep step) {
-    renew(step);
+    renewFetchDeadline(step);
     run(step, out -> core.persisted(out));
     if (event instanceof SnapshotInstalled) {
       snapshot = null;
@@ -190,8 +197,11 @@ final class QuorumFollower {
     fetchDeadline = at;
   }
 
-  /** After a leader's death, its followers take turns within a quarter of the timeout. */
-  private void renew(QuorumStep step) {
+  /**
+   * Restarts the fetch timeout. The voters' deadlines are staggered over a quarter of the timeout,
+   * so that they do not split the vote when the leader dies.
+   */
+  private void renewFetchDeadline(QuorumStep step) {
     if (!suspected) {
       long timeout = settings.fetchTimeoutNanos();
       int self = core.following().self();
@@ -216,21 +226,22 @@ final class QuorumFollower {
     ReplicaStep out = new ReplicaStep(step.now());
     work.accept(out);
     for (ReplicaEffect effect : out.effects()) {
-      if (effect instanceof ReplicaEffect.Persist persist && breaks(persist.event())) {
+      if (effect instanceof ReplicaEffect.Persist persist
+          && discardsCommittedRecords(persist.event())) {
         return;
       }
     }
     out.effects().forEach(effect -> step.add(new QuorumEffect.Replicate(effect)));
   }
 
-  private boolean breaks(LogEvent event) {
+  private boolean discardsCommittedRecords(LogEvent event) {
     long known = Math.max(committed, core.highWatermark());
-    if (event instanceof LogTruncated cut && cut.endOffset() < known) {
-      broken =
+    if (event instanceof LogTruncated truncation && truncation.endOffset() < known) {
+      fatalError =
           "leader %s of epoch %s wants to truncate this log to offset %s, but it is committed up to offset %s"
-              .formatted(leader(), core.following().leaderEpoch(), cut.endOffset(), known);
+              .formatted(leader(), core.following().leaderEpoch(), truncation.endOffset(), known);
     } else if (event instanceof LogRestarted restarted) {
-      broken =
+      fatalError =
           "leader %s of epoch %s has no records before offset %s, but this log ends at offset %s"
               .formatted(
                   leader(),
@@ -238,6 +249,6 @@ final class QuorumFollower {
                   restarted.startOffset(),
                   writer.log().endOffset());
     }
-    return broken != null;
+    return fatalError != null;
   }
 }

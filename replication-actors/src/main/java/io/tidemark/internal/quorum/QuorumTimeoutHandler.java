@@ -10,7 +10,12 @@ import io.tidemark.internal.quorum.model.QuorumStep;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** Actions of a member when its deadline has passed, for each state. */
+/**
+ * Decides what a member of the controller quorum does when the timeout of its current role expires.
+ * A voter without a leader asks for pre-votes, and a leader that no longer hears from a majority
+ * resigns. A member that cannot be elected sends Hello requests, which ask the other members for
+ * the current voters and leader.
+ */
 final class QuorumTimeoutHandler {
   private final QuorumMember me;
   private final QuorumSettings settings;
@@ -56,13 +61,13 @@ final class QuorumTimeoutHandler {
       case RECOVERING, FAILED, STOPPED -> {}
       default -> {
         if (step.now() >= roles.deadline) {
-          due(step);
+          deadlineExpired(step);
         }
       }
     }
   }
 
-  private void due(QuorumStep step) {
+  private void deadlineExpired(QuorumStep step) {
     switch (roles.state) {
       case FORMING -> {
         stallReporter.bootstrapStalled(roles.bootstrap, step);
@@ -107,12 +112,12 @@ final class QuorumTimeoutHandler {
    * A member that cannot be elected looks for the new leader, and also keeps trying the known one.
    */
   private void followerTime(QuorumStep step) {
-    boolean doubts = roles.following.isFetchTimedOut(step.now());
-    if (doubts && mayBecomeCandidate()) {
+    boolean fetchTimedOut = roles.following.isFetchTimedOut(step.now());
+    if (fetchTimedOut && mayBecomeCandidate()) {
       roles.prospective(step);
       return;
     }
-    if (doubts) {
+    if (fetchTimedOut) {
       sendHello(false, step);
       roles.following.resetFetchTimeout(step.now() + settings.helloIntervalNanos());
     }
@@ -123,7 +128,10 @@ final class QuorumTimeoutHandler {
     return roles.mayBeElected() && !retiring;
   }
 
-  /** This member has lost its directory, so it must not form a second cluster. */
+  /**
+   * An existing cluster lists this node as its voter. The directory is therefore empty because it
+   * was lost, and the node must not form a second cluster.
+   */
   void claimedBy(String address) {
     if (roles.bootstrap != null) {
       roles.bootstrap.neverFormAlone();

@@ -33,8 +33,12 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Changes the role of a quorum member. Each change ends the old role, writes the promise that the
- * new role depends on, and starts the new role when the promise is durable.
+ * Holds the current Raft role of a controller quorum member, such as follower, candidate or leader,
+ * and carries out changes of that role.
+ *
+ * <p>A member that forgot its vote in a crash could vote twice in one epoch. Each change therefore
+ * ends the old role, writes the new epoch, vote and leader to disk, and starts the new role only
+ * when that write is durable.
  */
 class RoleTransitions {
   static final int NO_NODE = -1;
@@ -244,7 +248,7 @@ class RoleTransitions {
   /** Asks for pre-votes in the current epoch (KIP-996). */
   void prospective(QuorumStep step) {
     become(PROSPECTIVE, step);
-    startPreVote(step);
+    startVoteTally(step);
     if (ballot.isWon()) {
       candidate(step);
     } else {
@@ -259,7 +263,7 @@ class RoleTransitions {
         own,
         step,
         then -> {
-          startPreVote(then);
+          startVoteTally(then);
           if (ballot.isWon()) {
             lead(then);
           } else {
@@ -268,7 +272,7 @@ class RoleTransitions {
         });
   }
 
-  private void startPreVote(QuorumStep step) {
+  private void startVoteTally(QuorumStep step) {
     ballot = new VoteTally(voters);
     if (isVoter()) {
       ballot.grant(me.self());
@@ -276,7 +280,7 @@ class RoleTransitions {
     deadline = electionDeadline(step) + (state == CANDIDATE ? slowVotersNanos : 0);
   }
 
-  /** A vote was granted, but arrived after the election's time-out. */
+  /** A vote was granted, but arrived after the election's timeout. */
   void voteWasLate() {
     long doubled = Math.max(2 * slowVotersNanos, 2 * settings.electionTimeoutNanos());
     slowVotersNanos = Math.min(doubled, MAX_SLOW_VOTERS_NANOS);
@@ -406,7 +410,6 @@ class RoleTransitions {
     if (leading != null) {
       leading.end(step);
     }
-    if (following != null) {}
     leading = null;
     following = null;
     ballot = null;

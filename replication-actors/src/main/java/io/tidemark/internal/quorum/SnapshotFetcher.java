@@ -17,7 +17,9 @@ import io.tidemark.internal.retry.RetryState;
 import java.nio.ByteBuffer;
 
 /**
- * Fetches the leader's snapshot in parts (KIP-630).
+ * Downloads the metadata snapshot from the controller quorum's leader in parts (KIP-630). A member
+ * needs the snapshot when it is so far behind that the leader has already deleted the records that
+ * it lacks.
  *
  * <p>Invariant: all parts belong to one snapshot of one leader in one epoch, and each part starts
  * exactly where the previous one ends. So the result equals the leader's snapshot.
@@ -34,7 +36,7 @@ final class SnapshotFetcher {
   private final RetryState part;
 
   /** The first answer, which identifies the snapshot; null before it. */
-  private FetchSnapshotResponse begun;
+  private FetchSnapshotResponse firstResponse;
 
   private ByteBuffer received = ByteBuffer.allocate(0);
 
@@ -51,8 +53,8 @@ final class SnapshotFetcher {
             who.self(),
             who.directoryId(),
             who.leaderEpoch(),
-            begun == null ? FetchSnapshotRequest.LATEST : begun.snapshotEnd(),
-            begun == null ? -1 : begun.snapshotEpoch(),
+            firstResponse == null ? FetchSnapshotRequest.LATEST : firstResponse.snapshotEnd(),
+            firstResponse == null ? -1 : firstResponse.snapshotEpoch(),
             received.position(),
             settings.fetchMaxBytes());
     step.replicate(out -> out.add(new Send(requestId, who.leader(), request)));
@@ -71,7 +73,7 @@ final class SnapshotFetcher {
     if (isGone) {
       drop();
     }
-    if (response.error() != ErrorCode.NONE || !take(response)) {
+    if (response.error() != ErrorCode.NONE || !appendPart(response)) {
       return null;
     }
     if (received.hasRemaining()) {
@@ -87,11 +89,14 @@ final class SnapshotFetcher {
     }
     part.end(RetryState.NEVER);
     return new QuorumLogSnapshot(
-        begun.snapshotEnd(), begun.snapshotEpoch(), begun.voters(), received);
+        firstResponse.snapshotEnd(),
+        firstResponse.snapshotEpoch(),
+        firstResponse.voters(),
+        received);
   }
 
   private void drop() {
-    begun = null;
+    firstResponse = null;
     received = ByteBuffer.allocate(0);
   }
 
@@ -108,16 +113,16 @@ final class SnapshotFetcher {
     }
   }
 
-  private boolean take(FetchSnapshotResponse response) {
-    if (begun == null && canBe(response)) {
-      begun = response;
+  private boolean appendPart(FetchSnapshotResponse response) {
+    if (firstResponse == null && isPlausibleSnapshot(response)) {
+      firstResponse = response;
       received = ByteBuffer.allocate((int) response.size());
     }
     boolean fits =
-        begun != null
-            && response.snapshotEnd() == begun.snapshotEnd()
-            && response.snapshotEpoch() == begun.snapshotEpoch()
-            && response.size() == begun.size()
+        firstResponse != null
+            && response.snapshotEnd() == firstResponse.snapshotEnd()
+            && response.snapshotEpoch() == firstResponse.snapshotEpoch()
+            && response.size() == firstResponse.size()
             && response.position() == received.position()
             && response.bytes().hasRemaining()
             && response.bytes().remaining() <= received.remaining();
@@ -131,7 +136,7 @@ final class SnapshotFetcher {
    * Returns whether the snapshot can become the start of this member's log, with its epoch and its
    * voters.
    */
-  private boolean canBe(FetchSnapshotResponse response) {
+  private boolean isPlausibleSnapshot(FetchSnapshotResponse response) {
     return response.size() > 0
         && response.size() <= MAX_BYTES
         && response.snapshotEnd() > 0

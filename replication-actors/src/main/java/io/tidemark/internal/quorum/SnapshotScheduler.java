@@ -11,8 +11,9 @@ import io.tidemark.internal.replication.LogWriter;
 import java.util.List;
 
 /**
- * Decides when this member needs a new snapshot of its log, and which records the snapshot replaces
- * (KIP-630).
+ * Keeps a node's copy of the metadata log from growing without bound (KIP-630). Whenever the log
+ * has grown by the configured number of bytes, it requests a snapshot of the metadata, stores it,
+ * and drops the records that the previous snapshot already covered.
  */
 final class SnapshotScheduler {
   private final long intervalBytes;

@@ -15,12 +15,17 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Keeps two kinds of directories out of the quorum: an old copy, and one from before a forced
- * recovery. Both have forgotten promises, or made them to another quorum. Such a directory gets a
- * new ID, so that it counts as empty.
+ * Keeps data directories with outdated Raft state out of the controller quorum.
  *
- * <p>Invariant: an old copy gets no metadata and gives no vote. So it stays behind, and is noticed
- * again after each restart, until it has its new ID.
+ * <p>A directory that was rolled back, for example from a disk snapshot, has forgotten votes and
+ * acknowledged records. It is detected because its metadata log ends below the offset that the
+ * controller has recorded for it. A directory is also stale if an operator has since rebuilt the
+ * quorum from one surviving node. Such a forced recovery raises a number called the generation,
+ * which all quorum messages carry. In both cases the node restarts with a new directory ID, so that
+ * the quorum treats it as a new member.
+ *
+ * <p>Invariant: a rolled-back directory receives no metadata and casts no vote. It therefore stays
+ * behind, and is detected again after each restart, until it has its new ID.
  */
 public class StaleDirectoryCheck {
 
@@ -50,7 +55,7 @@ public class StaleDirectoryCheck {
   private final Supplier<MetadataImage> image;
 
   /** The metadata below this offset was committed before this member started; −1 until then. */
-  private long recovered = -1;
+  private long highWatermarkAtStart = -1;
 
   private long greetAt;
 
@@ -69,21 +74,25 @@ public class StaleDirectoryCheck {
     this.image = image;
   }
 
-  /** What a voter must have for its vote to count. Empty while this member reads its own log. */
+  /**
+   * Returns the generation and the log end offset that a voter's directory must have for its vote
+   * to count. Empty while this member is still applying its own log.
+   */
   public Optional<Expectation> expectationOf(UUID voter) {
-    if (recovered < 0 && log.get() != null) {
-      recovered = log.get().highWatermark();
+    if (highWatermarkAtStart < 0 && log.get() != null) {
+      highWatermarkAtStart = log.get().highWatermark();
     }
-    return recovered < 0 || image.get().nextOffset() < recovered
+    return highWatermarkAtStart < 0 || image.get().nextOffset() < highWatermarkAtStart
         ? Optional.empty()
         : Optional.of(
             new Expectation(generation.getAsLong(), voter, image.get().nodes().seenOffset(voter)));
   }
 
   /**
-   * The addresses to which the controller sends a hello now. Old voters that return do not ask a
-   * survivor that was no voter, so it must ask them. The first node of a grown cluster knows nobody
-   * to ask, if it has lost its disk.
+   * Returns the addresses of absent nodes that the controller should contact with a Hello, because
+   * they might not find it themselves. After a forced recovery, the old voters do not know that a
+   * former observer now leads. And a node that is its own only configured voter has nobody to ask
+   * after losing its disk.
    *
    * @param voterAddresses those in the settings. If no running broker has one of them, a node that
    *     the survivor's metadata lacks would never find the controller
@@ -112,18 +121,20 @@ public class StaleDirectoryCheck {
   }
 
   /** Judges a request for the metadata log. */
-  public Verdict asked(long ofSender, ReplicaRequest<?> request) {
-    if (ofSender != generation.getAsLong() || !(request instanceof FetchRequest fetch)) {
-      return greeted(ofSender);
+  public Verdict asked(long senderGeneration, ReplicaRequest<?> request) {
+    if (senderGeneration != generation.getAsLong() || !(request instanceof FetchRequest fetch)) {
+      return greeted(senderGeneration);
     }
     return expectationOf(fetch.directoryId())
-        .<Verdict>map(it -> fetch.fetchOffset() < it.endOffset() ? new Reject(it) : new Accept())
+        .<Verdict>map(
+            expected ->
+                fetch.fetchOffset() < expected.endOffset() ? new Reject(expected) : new Accept())
         .orElseGet(Drop::new);
   }
 
   /** Judges a hello. */
-  public Verdict greeted(long ofSender) {
-    return expected(new Expectation(ofSender, null, 0));
+  public Verdict greeted(long senderGeneration) {
+    return expected(new Expectation(senderGeneration, null, 0));
   }
 
   /**

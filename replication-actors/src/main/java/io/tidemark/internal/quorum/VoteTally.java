@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The votes or pre-votes that a candidate has received.
+ * Counts the votes or pre-votes that a candidate has received in one election of the controller
+ * quorum.
  *
  * <p>Invariant: each voter is asked once, and only its first answer counts.
  */

@@ -35,7 +35,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The actor around {@link BackupCoreSupervisor}. It is a child of the active controller. */
+/**
+ * Runs the backup and restore logic ({@link BackupCoreSupervisor}) as a child of the active
+ * controller's actor. It provides that logic with timers and messaging, and runs blocking object
+ * store operations on a separate dispatcher, so that a slow store never delays the controller.
+ */
 public final class BackupActor extends AbstractBehavior<BackupMessage> implements BackupPort {
 
   private static final Duration TICK = Duration.ofMillis(100);

@@ -14,12 +14,16 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
 
-/** A node's stores. Thread-safe. */
+/**
+ * Opens and caches a node's connections to the object stores that contain backups. It also caches
+ * the manifest of the backup that is being restored, which every replica on the node needs. This
+ * class is thread-safe.
+ */
 public final class BackupStores implements BackupCatalogProvider, AutoCloseable {
 
   private static final int MAX_OPEN = 8;
 
-  private record Read(String url, BackupManifest cut) {}
+  private record Read(String url, BackupManifest manifest) {}
 
   private final ObjectStore own;
   private final Config config;
@@ -27,7 +31,7 @@ public final class BackupStores implements BackupCatalogProvider, AutoCloseable 
   private final Map<String, BackupCatalog> open = new LinkedHashMap<>();
   private final Object reading = new Object();
 
-  /** The collector may drop the cut when no replica needs it any more. */
+  /** The collector may drop the manifest when no replica needs it any more. */
   private SoftReference<Read> last = new SoftReference<>(null);
 
   /**
@@ -69,11 +73,11 @@ public final class BackupStores implements BackupCatalogProvider, AutoCloseable 
       Read known = last.get();
       if (known == null
           || !known.url().equals(restore.url())
-          || !known.cut().backup().equals(restore.backup())) {
+          || !known.manifest().backup().equals(restore.backup())) {
         known = new Read(restore.url(), BackupCatalogProvider.super.cutOf(restore));
         last = new SoftReference<>(known);
       }
-      return known.cut();
+      return known.manifest();
     }
   }
 

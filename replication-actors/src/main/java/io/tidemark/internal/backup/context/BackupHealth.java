@@ -8,10 +8,17 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** The status of the continuous backup, which it keeps up to date in the metadata. */
+/**
+ * Collects the time of the last complete backup and the current problems of the active controller's
+ * backup tasks. It writes this status to the metadata log, so that every node can show it to
+ * operators and it survives a controller failover.
+ */
 public final class BackupHealth {
 
-  /** The parts that can have a problem. Each one ends its own. The worst comes first. */
+  /**
+   * The sources of problems, most serious first. They are tracked separately, so that one task's
+   * success does not clear another's problem.
+   */
   public enum ProblemSource {
     FOLDER,
     RIVAL,
@@ -71,7 +78,9 @@ public final class BackupHealth {
     }
   }
 
-  /** Also fails the calls that wait for a backup. */
+  /**
+   * Records a problem like {@link #set}, and also fails the requests that are waiting for a backup.
+   */
   public void fail(ProblemSource part, String reason) {
     set(part, reason);
     failures++;

@@ -8,7 +8,13 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The surroundings of a {@code BackupCore}. Callbacks run later, on the core's thread. */
+/**
+ * Gives the controller's backup and restore logic access to the metadata, clocks, replicas and
+ * object stores. That logic performs no I/O of its own, so that either an actor or the
+ * deterministic simulator can run it by implementing this interface.
+ *
+ * <p>Callbacks always run later, on the logic's own thread, so they need no locking.
+ */
 public interface BackupPort {
 
   /** The committed metadata. It has the records of a decision before that is answered. */
@@ -17,10 +23,10 @@ public interface BackupPort {
   /** The number of voters in the controller quorum. */
   int voters();
 
-  /** Monotonic. */
+  /** Monotonic time in ms. */
   long nowMs();
 
-  /** The lower half of this node's incarnation. */
+  /** Identifies this run of the node's process: the lower 64 bits of its incarnation ID. */
   long process();
 
   /** The time that most nodes agree on, in ms since the epoch. */

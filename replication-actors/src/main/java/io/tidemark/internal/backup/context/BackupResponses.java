@@ -8,7 +8,10 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.BackupTaskState;
 import java.util.List;
 
-/** The answers to a client that waits for a task. */
+/**
+ * Creates the controller's responses to a client that polls a long-running backup task, such as
+ * taking, listing or restoring backups. A response reports progress, the result or a failure.
+ */
 public final class BackupResponses {
 
   private static final int MAX_TEXT = 1_000;
@@ -25,10 +28,15 @@ public final class BackupResponses {
   }
 
   /** The last step names the partitions that are older than the backup. */
-  public static ControllerResponse done(BackupManifest cut, long total) {
-    String step = cut.older().isEmpty() ? "done" : shortened("done, but " + cut.olderText());
+  public static ControllerResponse done(BackupManifest manifest, long total) {
+    String step =
+        manifest.older().isEmpty() ? "done" : shortened("done, but " + manifest.olderText());
     return new BackupTaskState(
-        ErrorCode.NONE, true, new BackupProgress(step, total, total), List.of(cut.backup()), null);
+        ErrorCode.NONE,
+        true,
+        new BackupProgress(step, total, total),
+        List.of(manifest.backup()),
+        null);
   }
 
   public static ControllerResponse failed(RuntimeException failure) {

@@ -5,9 +5,10 @@ package io.tidemark.internal.backup.context;
  *
  * @param enabled whether this node has a store. Without one, it can still restore
  * @param overdueMs the last complete backup should not be older
- * @param holdMs the longest hold of a high watermark in a small cluster. Other limits are multiples
- * @param newClusterAddress the address of a node, with which an operator confirms a move; empty for
- *     none
+ * @param holdMs how long a leader in a small cluster may pause its high watermark while a backup's
+ *     end offsets are captured. The timeouts are multiples of this value
+ * @param newClusterAddress the address of a node, with which an operator confirms that the cluster
+ *     has moved to new addresses and is not a clone; empty for none
  */
 public record BackupSettings(
     boolean enabled,
@@ -28,7 +29,10 @@ public record BackupSettings(
     return 5 * holdMs;
   }
 
-  /** How long a node relies on one look at the owner of the cluster's folder. */
+  /**
+   * How long a node may write to the store before it checks again that its cluster owns the backup
+   * folder.
+   */
   public long leaseMs() {
     return 5 * holdMs;
   }

@@ -15,7 +15,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Asks many replicas at once, and collects their answers. */
+/**
+ * Sends a group of requests to many partition replicas at once, and calls back with all of the
+ * responses. Backups and restores use such rounds, for example to ask every leader for its high
+ * watermark.
+ *
+ * <p>Unanswered requests can be retried, and finally get a timeout error. The callback therefore
+ * always receives exactly one response per request, in the order of the requests.
+ */
 public final class ReplicaRequestRounds {
   private static final int ATTEMPTS = 25;
   private static final int TIMED_ATTEMPTS = 8;
@@ -35,7 +42,7 @@ public final class ReplicaRequestRounds {
 
   private final class Round<A extends ReplicaResponse> {
     private final long firstId = nextRequestId;
-    private final List<AddressedRequest> questions;
+    private final List<AddressedRequest> requests;
     private final Class<A> type;
     private final Consumer<List<A>> done;
     private final List<A> answers;
@@ -47,32 +54,32 @@ public final class ReplicaRequestRounds {
     private int attemptsLeft;
     private int missing;
 
-    Round(List<AddressedRequest> questions, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
-      this.questions = questions;
+    Round(List<AddressedRequest> requests, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
+      this.requests = requests;
       this.type = type;
       this.done = done;
-      this.answers = new ArrayList<>(Collections.nCopies(questions.size(), null));
-      this.missing = questions.size();
+      this.answers = new ArrayList<>(Collections.nCopies(requests.size(), null));
+      this.missing = requests.size();
       this.timeoutMs = timeoutMs;
     }
 
-    /** Each question keeps its ID, so that the answer to any attempt counts. */
+    /** Each request keeps its ID, so that the answer to any attempt counts. */
     void send() {
       attemptsLeft--;
       deadline = port.nowMs() + timeoutMs;
-      for (int i = 0; i < questions.size(); i++) {
-        AddressedRequest it = questions.get(i);
-        if (it.broker() == PartitionState.NO_LEADER) {
+      for (int i = 0; i < requests.size(); i++) {
+        AddressedRequest addressed = requests.get(i);
+        if (addressed.broker() == PartitionState.NO_LEADER) {
           answered(
               firstId + i,
-              it.request().refused(ErrorCode.LEADER_NOT_AVAILABLE, "it has no leader"));
+              addressed.request().refused(ErrorCode.LEADER_NOT_AVAILABLE, "it has no leader"));
         } else if (answers.get(i) == null) {
-          port.send(it.broker(), firstId + i, it.request());
+          port.send(addressed.broker(), firstId + i, addressed.request());
         }
       }
     }
 
-    /** With other brokers or partitions, the questions may have the wrong receivers. */
+    /** With other brokers or partitions, the requests may have the wrong receivers. */
     boolean mayRepeat() {
       return attemptsLeft > 0
           && image.brokers().equals(port.image().brokers())
@@ -85,16 +92,16 @@ public final class ReplicaRequestRounds {
         answers.set((int) index, type.cast(response));
         missing--;
         if (response.error() == ErrorCode.NONE) {
-          delays.put(questions.get((int) index).broker(), port.nowMs() - startedAt);
+          delays.put(requests.get((int) index).broker(), port.nowMs() - startedAt);
         }
       }
     }
 
     void end() {
-      for (int i = 0; i < questions.size() && missing > 0; i++) {
-        String reason = "broker %s does not answer".formatted(questions.get(i).broker());
+      for (int i = 0; i < requests.size() && missing > 0; i++) {
+        String reason = "broker %s does not answer".formatted(requests.get(i).broker());
         answered(
-            firstId + i, questions.get(i).request().refused(ErrorCode.REQUEST_TIMED_OUT, reason));
+            firstId + i, requests.get(i).request().refused(ErrorCode.REQUEST_TIMED_OUT, reason));
       }
       done.accept(answers);
     }
@@ -109,38 +116,41 @@ public final class ReplicaRequestRounds {
   }
 
   /**
-   * Repeats the questions without an answer after each time-out.
+   * Repeats the requests without an answer after each timeout.
    *
-   * @param done gets an answer for each question, in their order. A missing one is an error
+   * @param done gets an answer for each request, in their order. A missing one is an error
    */
   public <A extends ReplicaResponse> void ask(
-      List<AddressedRequest> questions, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
-    start(new Round<>(questions, type, timeoutMs, done), ATTEMPTS);
+      List<AddressedRequest> requests, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
+    start(new Round<>(requests, type, timeoutMs, done), ATTEMPTS);
   }
 
   /**
-   * Waits for several time-outs.
+   * Like {@link #ask} with fewer attempts, and also measures how long each broker takes to respond.
    *
    * @param delays gets the ms until each broker's last answer without an error
    */
   public void askTimed(
-      List<AddressedRequest> questions,
+      List<AddressedRequest> requests,
       long timeoutMs,
       Map<Integer, Long> delays,
       Consumer<List<BackupResponse>> done) {
-    Round<BackupResponse> round = new Round<>(questions, BackupResponse.class, timeoutMs, done);
+    Round<BackupResponse> round = new Round<>(requests, BackupResponse.class, timeoutMs, done);
     round.delays = delays;
     start(round, TIMED_ATTEMPTS);
   }
 
-  /** For questions whose late answers are useless, such as those of a hold. */
+  /**
+   * Sends each request only once. Use this when a late response is useless, as when leaders pause
+   * their high watermarks.
+   */
   public <A extends ReplicaResponse> void askOnce(
-      List<AddressedRequest> questions, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
-    start(new Round<>(questions, type, timeoutMs, done), 1);
+      List<AddressedRequest> requests, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
+    start(new Round<>(requests, type, timeoutMs, done), 1);
   }
 
   private void start(Round<?> round, int attempts) {
-    nextRequestId += round.questions.size();
+    nextRequestId += round.requests.size();
     rounds.add(round);
     round.attemptsLeft = attempts;
     round.send();

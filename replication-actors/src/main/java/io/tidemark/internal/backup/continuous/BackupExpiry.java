@@ -18,11 +18,14 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Deletes old backups, and then the objects that only they have needed. The last backup before the
- * horizon stays, so each later time can be restored, and the newest backup never expires.
+ * Deletes backups that are older than {@code tidemark.backup.retention}, and then the stored
+ * records that no remaining backup needs. It keeps the last backup from before the retention
+ * period, so that a restore to any time within the period is possible, and the newest backup never
+ * expires.
  *
- * <p>A backup must be old by the agreed time, and by its ID, which is the cluster's stopwatch. So
- * no wrong clock deletes one, not even on a single node.
+ * <p>A backup must be old by two measures: the wall clock, and the cluster's monotonic running
+ * time, from which backup IDs are taken. A wall clock that jumps ahead therefore cannot delete
+ * backups.
  */
 final class BackupExpiry {
   private static final long MAX_PAUSE_MS = 3_600_000;
@@ -49,7 +52,7 @@ final class BackupExpiry {
     return running;
   }
 
-  /** That of the last {@link Result}. */
+  /** The oldest backup that the last run has kept; null if unknown. */
   BackupManifest oldest() {
     return oldest;
   }
@@ -91,16 +94,20 @@ final class BackupExpiry {
    */
   static Result run(BackupCatalog catalog, BackupManifest newest, long nowMs, long ownRetentionMs) {
     Backup last = newest.backup();
-    BackupExpiryConstraints holds = new BackupExpiryConstraints(catalog, last.clusterId());
-    long retentionMs = holds.retentionMs(newest.metadata().brokers().keySet(), ownRetentionMs);
+    BackupExpiryConstraints constraints = new BackupExpiryConstraints(catalog, last.clusterId());
+    long retentionMs =
+        constraints.retentionMs(newest.metadata().brokers().keySet(), ownRetentionMs);
     long horizonMs = Math.min(nowMs, last.timeMs()) - retentionMs;
-    long horizonId = Math.min(last.id() - retentionMs, holds.pinnedFrom(last));
+    long horizonId = Math.min(last.id() - retentionMs, constraints.pinnedFrom(last));
     List<Backup> old = new ArrayList<>(catalog.list(last.clusterId()));
     BackupManifest oldest = null;
     // From the end, so that a backup with a time in the future does not keep all later ones.
     while (oldest == null && !old.isEmpty()) {
-      Backup it = old.remove(old.size() - 1);
-      oldest = it.id() <= horizonId && it.timeMs() <= horizonMs ? catalog.readIfIntact(it) : null;
+      Backup candidate = old.remove(old.size() - 1);
+      oldest =
+          candidate.id() <= horizonId && candidate.timeMs() <= horizonMs
+              ? catalog.readIfIntact(candidate)
+              : null;
     }
     if (oldest == null) {
       return new Result(0, null);
@@ -109,8 +116,10 @@ final class BackupExpiry {
     for (Backup backup : old) {
       BackupManifest deleted = catalog.readIfIntact(backup);
       catalog.delete(backup);
-      // A restore pins first, and then reads its cut. So one of the two sees the other.
-      if (holds.pinnedFrom(last) < keptId) {
+      // Another cluster may have just pinned this backup for a restore. It pins before it reads the
+      // manifest, so either it notices the deletion, or this check sees the pin and puts the
+      // manifest back.
+      if (constraints.pinnedFrom(last) < keptId) {
         Optional.ofNullable(deleted).ifPresent(catalog::write);
         return new Result(old.indexOf(backup), null);
       }

@@ -22,7 +22,12 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** Reads the last backup again and again, a little in each interval, to find lost objects. */
+/**
+ * Reads the newest backup continuously in the background, to find missing or corrupt objects while
+ * the brokers can still upload the records again. Successive backups share their objects, so an
+ * unnoticed loss would also break all later backups. The amount read per backup interval is
+ * limited.
+ */
 final class BackupScrubber {
   private static final int READS_PER_INTERVAL = 32;
   private static final long BYTES_PER_INTERVAL = 64 << 20;
@@ -33,7 +38,7 @@ final class BackupScrubber {
   private final BackupPort port;
   private final BackupSettings settings;
   private final BackupHealth health;
-  private final Consumer<String> lost;
+  private final Consumer<String> onLoss;
   private boolean running;
   private long runAt;
   private long passAt;
@@ -45,11 +50,11 @@ final class BackupScrubber {
   private PartitionFolder folder;
 
   BackupScrubber(
-      BackupPort port, BackupSettings settings, BackupHealth health, Consumer<String> lost) {
+      BackupPort port, BackupSettings settings, BackupHealth health, Consumer<String> onLoss) {
     this.port = port;
     this.settings = settings;
     this.health = health;
-    this.lost = lost;
+    this.onLoss = onLoss;
     this.runAt = port.nowMs() + settings.intervalMs();
   }
 
@@ -70,7 +75,7 @@ final class BackupScrubber {
         found -> {
           running = false;
           health.clear(ProblemSource.SCRUB);
-          found.stream().findFirst().ifPresent(lost);
+          found.stream().findFirst().ifPresent(onLoss);
         },
         failure -> {
           running = false;

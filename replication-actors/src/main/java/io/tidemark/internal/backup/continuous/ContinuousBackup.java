@@ -20,12 +20,22 @@ import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** The continuous backup: it decides when cuts are taken, and lets the other parts take turns. */
+/**
+ * Schedules the active controller's backups, both periodically and on request. Partition leaders
+ * upload their records by themselves, so taking a backup means capturing a consistent set of end
+ * offsets in a manifest ({@link ManifestCaptureAttempt}), and storing that manifest once the
+ * uploads have caught up ({@link PendingManifestWriter}).
+ *
+ * <p>It also drives the deletion of old backups, the merging of small objects and the search for
+ * corrupt ones. None of this starts unless the cluster owns its folder in the object store ({@link
+ * StoreFolderOwnership}).
+ */
 public final class ContinuousBackup {
 
   /**
-   * An urgent cut never completes if its topic is deleted, so another one follows. The hurry also
-   * ends this long after the last call, because it costs many requests.
+   * While somebody waits for a backup, a new manifest is captured at least this often, because a
+   * pending one may never complete if one of its topics is deleted. The urgency also ends this long
+   * after the client's last poll, because it costs many requests to the store.
    */
   private static final long URGENT_MS = 60_000;
 
@@ -38,17 +48,17 @@ public final class ContinuousBackup {
   private final PendingManifestWriter pending;
   private final BackupExpiry expiry;
   private final ObjectMergeScheduler merges;
-  private final BackupScrubber scrub;
-  private final ManifestCaptureAttempt.AttemptHistory experience =
+  private final BackupScrubber scrubber;
+  private final ManifestCaptureAttempt.AttemptHistory history =
       new ManifestCaptureAttempt.AttemptHistory();
   private boolean wasFinishUnsaved;
-  private boolean cutting;
-  private long cutAt;
+  private boolean capturing;
+  private long captureAt;
 
   /** Numbers of attempts: the last one, and the one that somebody waits for. */
   private long attempts;
 
-  private long wanted;
+  private long awaitedAttempt;
 
   private long urgentUntil;
   private Supplier<String> urgentFailure = () -> null;
@@ -68,19 +78,22 @@ public final class ContinuousBackup {
     this.expiry = new BackupExpiry(port, settings, health);
     this.merges =
         new ObjectMergeScheduler(port, settings, health, it -> suspect(List.of(it), () -> {}));
-    this.scrub = new BackupScrubber(port, settings, health, this::lost);
+    this.scrubber = new BackupScrubber(port, settings, health, this::lost);
     // A new controller usually has leaders to elect first.
-    this.cutAt = port.nowMs() + Math.min(settings.intervalMs(), settings.timeoutMs());
+    this.captureAt = port.nowMs() + Math.min(settings.intervalMs(), settings.timeoutMs());
   }
 
-  /** Takes a cut now. The result answers each later request of this call. */
+  /**
+   * Starts a backup now. The returned supplier gives the current response each time the client
+   * polls.
+   */
   public Supplier<ControllerResponse> take() {
     if (!settings.enabled()) {
       return () -> new ControllerResponse.Failed(ErrorCode.INVALID_CONFIG, BackupSettings.NO_STORE);
     }
-    hurry();
+    requestUrgentBackup();
     merges.backupRequested();
-    long attempt = wanted;
+    long attempt = awaitedAttempt;
     Supplier<String> failure = health.nextFailure();
     return () -> {
       urgentUntil = port.nowMs() + URGENT_MS;
@@ -96,9 +109,9 @@ public final class ContinuousBackup {
     };
   }
 
-  private void hurry() {
-    wanted = attempts + 1;
-    cutAt = port.nowMs();
+  private void requestUrgentBackup() {
+    awaitedAttempt = attempts + 1;
+    captureAt = port.nowMs();
     urgentUntil = port.nowMs() + URGENT_MS;
     urgentFailure = health.nextFailure();
     pending.progress = new BackupProgress("asking the leaders", 0, 0);
@@ -106,7 +119,7 @@ public final class ContinuousBackup {
 
   /** After a failure, the store gets no more requests than usual. */
   private boolean isUrgent() {
-    return wanted > pending.completed()
+    return awaitedAttempt > pending.completed()
         && port.nowMs() < urgentUntil
         && urgentFailure.get() == null;
   }
@@ -114,12 +127,13 @@ public final class ContinuousBackup {
   /** The last backup counts as broken until a new one has found all of its objects. */
   private void lost(String reason) {
     health.set(ProblemSource.LAST_BACKUP, reason);
-    hurry();
-    pending.distrustBefore(wanted);
+    requestUrgentBackup();
+    pending.distrustBefore(awaitedAttempt);
   }
 
   /**
-   * Takes what a reader has missed in any store, and checks the cluster's own folder for it.
+   * Handles missing or corrupt objects that a reader has found. If they are in this cluster's own
+   * folder, it records the damage and starts a new backup to repair it.
    *
    * @param done runs when the next backup will know the damaged objects
    */
@@ -136,10 +150,10 @@ public final class ContinuousBackup {
       return;
     }
     port.offload(
-        it ->
+        catalogs ->
             losses.stream()
                 .flatMap(loss -> loss.damagedIn(cluster).stream())
-                .filter(new DamagedObjects(it.at("").store(), cluster)::check)
+                .filter(new DamagedObjects(catalogs.at("").store(), cluster)::check)
                 .toList(),
         damaged -> {
           lost(reason);
@@ -179,20 +193,21 @@ public final class ContinuousBackup {
             && pending.last().metadata().backups().origin().rehearsal()
             && !port.image().backups().origin().rehearsal();
     if (isFinishUnsaved && !wasFinishUnsaved) {
-      // Until a backup says so, the next restore would take the original's older one.
-      hurry();
+      // A restore drill has just become the real cluster. Until a backup records that, another
+      // restore would choose the original cluster's older backup.
+      requestUrgentBackup();
     }
     wasFinishUnsaved = isFinishUnsaved;
     RestoreState restore = port.image().backups().restore();
-    if (!cutting
-        && port.nowMs() >= cutAt
+    if (!capturing
+        && port.nowMs() >= captureAt
         && !port.image().backups().isClosed()
         && !(restore.running() && restore.whole())) {
-      cut();
+      captureManifest();
     }
-    pending.step(isUrgent() ? wanted : Long.MAX_VALUE);
+    pending.step(isUrgent() ? awaitedAttempt : Long.MAX_VALUE);
     if (pending.last() != null) {
-      scrub.step(pending.last());
+      scrubber.step(pending.last());
     }
     if (last() != null && owner.mayDelete() && mayExpire.getAsBoolean()) {
       expiry.step(pending.last());
@@ -202,39 +217,42 @@ public final class ContinuousBackup {
     }
   }
 
-  private void cut() {
+  private void captureManifest() {
     BackupStatus status = health.status();
     if (attempts == 0 && (status.lastCompleteMs() == 0 || !status.problem().isEmpty())) {
       // The cluster is not healthy until this backup is complete.
-      hurry();
+      requestUrgentBackup();
     }
     long attempt = ++attempts;
-    cutting = true;
-    cutAt = port.nowMs() + Math.min(settings.intervalMs(), isUrgent() ? URGENT_MS : Long.MAX_VALUE);
-    new ManifestCaptureAttempt(port, rounds, settings, experience, this::attemptFailed)
-        .start(owner::stopwatch, (cut, holdMs) -> taken(new PendingManifest(cut, attempt, holdMs)));
+    capturing = true;
+    captureAt =
+        port.nowMs() + Math.min(settings.intervalMs(), isUrgent() ? URGENT_MS : Long.MAX_VALUE);
+    new ManifestCaptureAttempt(port, rounds, settings, history, this::attemptFailed)
+        .start(
+            owner::stopwatch,
+            (manifest, holdMs) -> taken(new PendingManifest(manifest, attempt, holdMs)));
   }
 
   /** Each attempt may delay commits, so the pauses grow up to the interval. */
   private void attemptFailed(String reason) {
-    cutting = false;
-    cutWithin(settings.holdMs() << Math.min(experience.failures(), isUrgent() ? 3 : 16));
+    capturing = false;
+    captureWithin(settings.holdMs() << Math.min(history.failures(), isUrgent() ? 3 : 16));
     pending.progress = new BackupProgress("retrying, because " + reason, 0, 0);
-    if (experience.failures() > 3) {
+    if (history.failures() > 3) {
       health.set(ProblemSource.CUTS, "no cut can be taken: " + reason);
     }
   }
 
-  private void taken(PendingManifest cut) {
-    cutting = false;
+  private void taken(PendingManifest manifest) {
+    capturing = false;
     health.clear(ProblemSource.CUTS);
-    pending.add(cut);
-    if (!cut.unavailable.isEmpty()) {
-      cutWithin(isUrgent() ? 5 * settings.timeoutMs() : URGENT_MS);
+    pending.add(manifest);
+    if (!manifest.unavailable.isEmpty()) {
+      captureWithin(isUrgent() ? 5 * settings.timeoutMs() : URGENT_MS);
     }
   }
 
-  private void cutWithin(long ms) {
-    cutAt = Math.min(cutAt, port.nowMs() + ms);
+  private void captureWithin(long ms) {
+    captureAt = Math.min(captureAt, port.nowMs() + ms);
   }
 }

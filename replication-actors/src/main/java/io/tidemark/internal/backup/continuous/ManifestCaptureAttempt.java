@@ -25,20 +25,21 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * One attempt to find the committed ends of all partitions at one instant. It asks all leaders
- * three times, and then commits a record:
+ * Makes one attempt to capture the high watermarks of all partitions at the same instant, for a
+ * backup's manifest. Offsets from different moments could restore an effect without its cause, or
+ * half of a transaction.
  *
- * <ol>
- *   <li>It checks that all of them answer. Otherwise a dead one would delay all commits in vain.
- *   <li>They hold their high watermarks, and answer with them.
- *   <li>When all have answered, they answer with their high watermarks again, and release them.
- * </ol>
+ * <p>The active controller sends three rounds of requests to the partition leaders. The first
+ * checks that all of them respond, so that a dead leader does not delay commits in vain. In the
+ * second, each leader pauses its high watermark and reports it. In the third, each reports it again
+ * and resumes. The controller then commits a metadata record to confirm that no leader has changed.
  *
- * <p>Invariant: a high watermark never decreases within an epoch. So if each leader gave the same
- * one twice, all had those values between the last two rounds. No clocks are compared.
+ * <p>Invariant: a high watermark never decreases within a leader epoch. If every leader reports the
+ * same value twice, all of those values therefore held together between the last two rounds. No
+ * clocks are compared.
  *
- * <p>After failed attempts, it waits for slow leaders. They hold first, so the others hold no
- * longer than usual. It leaves out the partitions that stay unavailable.
+ * <p>After failed attempts, slow leaders get more time and are paused first, to keep the others'
+ * pauses short. Partitions that stay unavailable are left out.
  */
 final class ManifestCaptureAttempt {
 
@@ -48,19 +49,19 @@ final class ManifestCaptureAttempt {
     private boolean hadSlowLeaders;
     private final Map<PartitionId, Long> unavailableSince = new HashMap<>();
 
-    /** Since the last cut. */
+    /** The number of failed attempts since the last successful one. */
     int failures() {
       return failures;
     }
   }
 
-  /** An election or a restart usually ends within so many time-outs. */
+  /** An election or a restart usually ends within so many timeouts. */
   private static final int UNAVAILABLE_TIMEOUTS = 5;
 
   private final BackupPort port;
   private final ReplicaRequestRounds rounds;
   private final BackupSettings settings;
-  private final AttemptHistory experience;
+  private final AttemptHistory history;
   private final MetadataImage image;
   private final List<PartitionId> partitions;
   private final long roundMs;
@@ -78,15 +79,15 @@ final class ManifestCaptureAttempt {
       BackupPort port,
       ReplicaRequestRounds rounds,
       BackupSettings settings,
-      AttemptHistory experience,
+      AttemptHistory history,
       Consumer<String> failed) {
     this.port = port;
     this.rounds = rounds;
     this.settings = settings;
-    this.experience = experience;
+    this.history = history;
     this.failed =
         reason -> {
-          experience.failures++;
+          history.failures++;
           failed.accept(reason);
         };
     this.image = port.image();
@@ -95,7 +96,10 @@ final class ManifestCaptureAttempt {
     this.roundMs = settings.roundMs(partitions.size());
   }
 
-  /** Those that a whole cut has. */
+  /**
+   * Returns the partitions that a complete manifest must contain: all except those that are still
+   * being restored.
+   */
   static List<PartitionId> partitionsOf(MetadataImage image) {
     return image.topicsByName().values().stream()
         .filter(it -> !image.backups().fills(it.id()))
@@ -105,7 +109,7 @@ final class ManifestCaptureAttempt {
 
   /**
    * @param ids gives the backup's ID
-   * @param taken gets the cut, and how long it has held the high watermarks in ms
+   * @param taken gets the manifest, and how long it has held the high watermarks in ms
    */
   void start(LongSupplier ids, BiConsumer<BackupManifest, Long> taken) {
     Consumer<List<BackupResponse>> next =
@@ -114,16 +118,16 @@ final class ManifestCaptureAttempt {
             hold(() -> release(ids.getAsLong(), taken));
           }
         };
-    if (experience.failures >= 2 || experience.hadSlowLeaders || hasLongUnavailable()) {
+    if (history.failures >= 2 || history.hadSlowLeaders || hasLongUnavailable()) {
       rounds.askTimed(
-          questions(partitions, Kind.DESCRIBE, 0), settings.timeoutMs() + roundMs, delays, next);
+          requestsFor(partitions, Kind.DESCRIBE, 0), settings.timeoutMs() + roundMs, delays, next);
     } else {
-      ask(questions(partitions, Kind.DESCRIBE, 0), next);
+      ask(requestsFor(partitions, Kind.DESCRIBE, 0), next);
     }
   }
 
   private boolean hasLongUnavailable() {
-    return experience.unavailableSince.values().stream().anyMatch(this::isLongAgo);
+    return history.unavailableSince.values().stream().anyMatch(this::isLongAgo);
   }
 
   private boolean isLongAgo(long ms) {
@@ -132,15 +136,15 @@ final class ManifestCaptureAttempt {
 
   private List<BackupResponse> withoutUnavailable(List<BackupResponse> answers) {
     List<PartitionId> asked = List.copyOf(partitions);
-    Map<PartitionId, Long> before = Map.copyOf(experience.unavailableSince);
+    Map<PartitionId, Long> before = Map.copyOf(history.unavailableSince);
     List<BackupResponse> kept = new ArrayList<>();
     partitions.clear();
-    experience.unavailableSince.clear();
+    history.unavailableSince.clear();
     for (int i = 0; i < asked.size(); i++) {
       long since = before.getOrDefault(asked.get(i), startedAt);
       boolean isUnavailable = answers.get(i).error() != ErrorCode.NONE;
       if (isUnavailable) {
-        experience.unavailableSince.put(asked.get(i), since);
+        history.unavailableSince.put(asked.get(i), since);
       }
       if (!isUnavailable || !isLongAgo(since)) {
         partitions.add(asked.get(i));
@@ -157,15 +161,15 @@ final class ManifestCaptureAttempt {
   private void hold(Runnable next) {
     partitions.sort(Comparator.comparing(it -> !isSlow(it)));
     int slow = (int) partitions.stream().filter(this::isSlow).count();
-    experience.hadSlowLeaders = slow > 0;
+    history.hadSlowLeaders = slow > 0;
     slowMs = slow == 0 ? 0 : 2 * Collections.max(delays.values());
     heldAt = port.nowMs();
     ask(
-        questions(partitions.subList(0, slow), Kind.HOLD, roundMs + slowMs),
+        requestsFor(partitions.subList(0, slow), Kind.HOLD, roundMs + slowMs),
         first -> {
           held.addAll(first);
           ask(
-              questions(partitions.subList(slow, partitions.size()), Kind.HOLD, roundMs),
+              requestsFor(partitions.subList(slow, partitions.size()), Kind.HOLD, roundMs),
               others -> {
                 held.addAll(others);
                 next.run();
@@ -176,7 +180,7 @@ final class ManifestCaptureAttempt {
   private void release(long id, BiConsumer<BackupManifest, Long> taken) {
     Backup backup = new Backup(image.clusterId(), id, port.wallClockMs());
     ask(
-        questions(partitions, Kind.RELEASE, 0),
+        requestsFor(partitions, Kind.RELEASE, 0),
         released -> {
           Map<PartitionId, BackupManifest.PartitionRange> parts =
               fails(held) || fails(released) ? null : partsOf(released);
@@ -188,7 +192,7 @@ final class ManifestCaptureAttempt {
                   if (answer instanceof ControllerResponse.Failed refusal) {
                     failed.accept(refusal.message());
                   } else {
-                    experience.failures = 0;
+                    history.failures = 0;
                     taken.accept(new BackupManifest(backup, image, parts), holdMs);
                   }
                 });
@@ -214,7 +218,7 @@ final class ManifestCaptureAttempt {
     return parts;
   }
 
-  private List<ReplicaRequestRounds.AddressedRequest> questions(
+  private List<ReplicaRequestRounds.AddressedRequest> requestsFor(
       List<PartitionId> asked, Kind kind, long holdMs) {
     return asked.stream()
         .map(it -> ReplicaRequestRounds.AddressedRequest.toLeader(it, image, kind, holdMs))
@@ -222,8 +226,8 @@ final class ManifestCaptureAttempt {
   }
 
   private void ask(
-      List<ReplicaRequestRounds.AddressedRequest> questions, Consumer<List<BackupResponse>> done) {
-    rounds.askOnce(questions, BackupResponse.class, settings.timeoutMs() + roundMs + slowMs, done);
+      List<ReplicaRequestRounds.AddressedRequest> requests, Consumer<List<BackupResponse>> done) {
+    rounds.askOnce(requests, BackupResponse.class, settings.timeoutMs() + roundMs + slowMs, done);
   }
 
   private boolean fails(List<BackupResponse> answers) {

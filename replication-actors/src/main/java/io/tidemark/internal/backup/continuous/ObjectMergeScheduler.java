@@ -20,9 +20,13 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Decides when each partition gets a {@link ObjectMergePass}. A round over all partitions follows
- * each expiry, because that frees erased records. Between them, rounds visit the partitions with
- * new records.
+ * Schedules the merging of small objects in the backup store, on the active controller. Frequent
+ * uploads create many small objects, which make restores slow. An {@link ObjectMergePass} merges
+ * those of one partition, and drops records that no backup needs any more.
+ *
+ * <p>All partitions are visited after old backups have expired, so that deleted records also leave
+ * the store. In between, only partitions with new records are visited. A partition whose objects
+ * were rewritten gets a second pass after a grace period, which deletes the replaced objects.
  */
 public final class ObjectMergeScheduler {
   private static final int UPLOADS_PER_ROUND = 12;
@@ -36,7 +40,7 @@ public final class ObjectMergeScheduler {
   private final BackupPort port;
   private final BackupSettings settings;
   private final BackupHealth health;
-  private final Consumer<ObjectStoreException> lost;
+  private final Consumer<ObjectStoreException> onLoss;
   private final Deque<PartitionId> queue = new ArrayDeque<>();
 
   /** The partitions that get a second pass in this round. */
@@ -45,7 +49,10 @@ public final class ObjectMergeScheduler {
   /** The partitions that the next round visits in any case. */
   private final Set<PartitionId> unfinished = new HashSet<>();
 
-  /** Those of this round. The oldest backup is null until one is older than the retention. */
+  /**
+   * The oldest and the newest backup when this round began. The oldest is null until some backup is
+   * older than the retention.
+   */
   private BackupManifest oldest;
 
   private BackupManifest newest;
@@ -62,14 +69,17 @@ public final class ObjectMergeScheduler {
       BackupPort port,
       BackupSettings settings,
       BackupHealth health,
-      Consumer<ObjectStoreException> lost) {
-    this.lost = lost;
+      Consumer<ObjectStoreException> onLoss) {
+    this.onLoss = onLoss;
     this.port = port;
     this.settings = settings;
     this.health = health;
   }
 
-  /** Such a backup adds an object to each active partition, as an upload interval does. */
+  /**
+   * Brings the next round forward, because a backup on request adds an object to each active
+   * partition, just as a regular upload does.
+   */
   void backupRequested() {
     roundAt -= settings.uploadIntervalMs();
   }
@@ -105,10 +115,10 @@ public final class ObjectMergeScheduler {
     Set<PartitionId> all = new LinkedHashSet<>(last.partitions().keySet());
     all.addAll(first == null ? Set.of() : first.partitions().keySet());
     all.removeIf(
-        it ->
-            !unfinished.contains(it)
-                && visited.containsKey(it)
-                && visited.get(it).equals(last.partitions().get(it)));
+        partition ->
+            !unfinished.contains(partition)
+                && visited.containsKey(partition)
+                && visited.get(partition).equals(last.partitions().get(partition)));
     unfinished.clear();
     queue.addAll(all);
     clearProblemIfDone();
@@ -136,7 +146,7 @@ public final class ObjectMergeScheduler {
         },
         failed -> {
           if (failed instanceof ObjectStoreException it && it.isLost()) {
-            lost.accept(it);
+            onLoss.accept(it);
           } else {
             hasFailed = true;
             roundAt = Math.min(roundAt, port.nowMs() + settings.intervalMs());

@@ -16,27 +16,34 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A cut whose records are not all in the store yet. The store's listing decides that, and not the
- * leaders. Use it from one thread at a time.
+ * A backup whose end offsets have been captured in a manifest, but whose records may not all be
+ * uploaded yet. It tracks the partitions that are still missing, and writes the manifest to the
+ * object store when none is left. Use it from one thread at a time.
+ *
+ * <p>Completeness is judged by listing the store rather than by asking the partition leaders, which
+ * would not know if an uploaded object had been lost.
  */
 final class PendingManifest {
 
   /**
-   * Records that the store has had.
+   * Records that were uploaded earlier, but whose object is now missing or corrupt.
    *
    * @param damaged the full name of their object; null if it is missing
    */
   record LostRecords(PartitionId partition, long offset, String damaged, String text) {}
 
-  /** It may lose topics and gain older parts, see {@link #complete}. */
-  BackupManifest cut;
+  /**
+   * The manifest. {@link #complete} may remove deleted topics from it, and add ranges from the
+   * previous backup for unavailable partitions.
+   */
+  BackupManifest manifest;
 
   /** The number of its attempt. */
   final long attempt;
 
   final long holdMs;
 
-  /** The partitions whose leaders had no part in the cut. */
+  /** The partitions whose leaders had no part in the manifest. */
   final List<PartitionId> unavailable;
 
   private final Set<PartitionId> missing;
@@ -45,13 +52,13 @@ final class PendingManifest {
   private Set<String> damaged = Set.of();
   private boolean isSalvaged;
 
-  PendingManifest(BackupManifest cut, long attempt, long holdMs) {
+  PendingManifest(BackupManifest manifest, long attempt, long holdMs) {
     this.holdMs = holdMs;
-    this.cut = cut;
+    this.manifest = manifest;
     this.attempt = attempt;
-    this.missing = new LinkedHashSet<>(cut.partitions().keySet());
+    this.missing = new LinkedHashSet<>(manifest.partitions().keySet());
     this.unavailable =
-        ManifestCaptureAttempt.partitionsOf(cut.metadata()).stream()
+        ManifestCaptureAttempt.partitionsOf(manifest.metadata()).stream()
             .filter(it -> !missing.contains(it))
             .toList();
   }
@@ -61,32 +68,32 @@ final class PendingManifest {
     return List.copyOf(missing);
   }
 
-  /** The losses that the last check has found, if this later cut needs their records, too. */
+  /** The losses that the last check has found, if this later manifest needs their records, too. */
   List<LostRecords> lossesOf(BackupManifest later) {
     return losses.stream()
         .filter(
-            it ->
-                later.partitions().containsKey(it.partition())
-                    && later.partitions().get(it.partition()).range().start() <= it.offset())
+            loss ->
+                later.partitions().containsKey(loss.partition())
+                    && later.partitions().get(loss.partition()).range().start() <= loss.offset())
         .toList();
   }
 
-  /** From now on, the cut does not trust that the objects of the last backup still exist. */
+  /** From now on, the manifest does not trust that the objects of the last backup still exist. */
   void listAll(Set<String> damagedObjects) {
     if (!listsAll || !damaged.containsAll(damagedObjects)) {
       listsAll = true;
-      missing.addAll(cut.partitions().keySet());
+      missing.addAll(manifest.partitions().keySet());
     }
     damaged = damagedObjects;
   }
 
   /**
-   * Writes the cut if it is a complete backup, and returns whether it was. Blocks.
+   * Writes the manifest if it is a complete backup, and returns whether it was. Blocks.
    *
-   * <p>Uploads of a topic end with its deletion. The cut leaves it out if no backup has it yet.
-   * Otherwise short-lived topics could prevent all backups.
+   * <p>Uploads of a topic end with its deletion. The manifest leaves it out if no backup has it
+   * yet. Otherwise short-lived topics could prevent all backups.
    *
-   * @param last the last complete cut; null for none
+   * @param last the last complete manifest; null for none
    */
   boolean complete(BackupCatalog catalog, BackupManifest last, MetadataImage now) {
     losses.clear();
@@ -96,17 +103,18 @@ final class PendingManifest {
         missing.remove(id);
       } else if (now.isDeleted(id)
           && (last == null || !last.metadata().topicsById().containsKey(id.topicId()))) {
-        cut = cut.withoutTopicsOf(List.of(id));
+        manifest = manifest.withoutTopicsOf(List.of(id));
         missing.remove(id);
       } else if (losses.size() == lostBefore) {
         return false;
       }
     }
-    UnavailablePartitionFallback older = new UnavailablePartitionFallback(cut, last, unavailable);
+    UnavailablePartitionFallback older =
+        new UnavailablePartitionFallback(manifest, last, unavailable);
     if (missing.isEmpty() && (unavailable.isEmpty() || older.areSafe(catalog))) {
       BackupManifest whole = older.whole();
       catalog.write(whole);
-      cut = whole;
+      manifest = whole;
       return true;
     }
     if (missing.isEmpty()) {
@@ -115,31 +123,31 @@ final class PendingManifest {
     return false;
   }
 
-  /** Writes a partial cut of the topics that the store has, once. Blocks. */
+  /** Writes a partial manifest of the topics that the store has, once. Blocks. */
   void salvage(BackupCatalog catalog, BackupManifest last) {
     if (isSalvaged) {
       return;
     }
     missing.removeIf(it -> isStored(it, catalog, last));
-    BackupManifest partial = cut.withoutTopicsOf(missing).withoutTopicsOf(unavailable);
+    BackupManifest partial = manifest.withoutTopicsOf(missing).withoutTopicsOf(unavailable);
     // The copy of a topic needs the results of its transactions.
     if (!partial.partitions().isEmpty()
         && partial
             .partitions()
             .keySet()
-            .containsAll(cut.metadata().partitionsOf(TopicName.TRANSACTIONS))) {
+            .containsAll(manifest.metadata().partitionsOf(TopicName.TRANSACTIONS))) {
       catalog.writePartial(partial);
     }
     isSalvaged = true;
   }
 
   private boolean isStored(PartitionId id, BackupCatalog catalog, BackupManifest last) {
-    BackupManifest.PartitionRange part = cut.partitions().get(id);
+    BackupManifest.PartitionRange part = manifest.partitions().get(id);
     if (part == null || part.range().start() == part.range().end()) {
       return true;
     }
     LogRange range = part.range();
-    PartitionFolder folder = catalog.folder(cut.backup().clusterId(), id);
+    PartitionFolder folder = catalog.folder(manifest.backup().clusterId(), id);
     BackupManifest.PartitionRange before = last == null ? null : last.partitions().get(id);
     boolean wasStored = before != null && continues(before.range(), range, folder);
     if (wasStored && !listsAll) {
@@ -151,13 +159,13 @@ final class PendingManifest {
             ? List.of()
             : cover.objects().stream().filter(it -> damaged.contains(folder.path() + it)).toList();
     bad.forEach(
-        it ->
+        name ->
             losses.add(
                 new LostRecords(
                     id,
-                    Math.max(it.first(), cover.start()),
-                    folder.path() + it,
-                    damageOf(folder, it))));
+                    Math.max(name.first(), cover.start()),
+                    folder.path() + name,
+                    damageOf(folder, name))));
     if (wasStored && !cover.isComplete()) {
       long offset = cover.firstMissingFrom(cover.start());
       losses.add(new LostRecords(id, offset, null, folder.lacks(offset).getMessage()));

@@ -25,12 +25,21 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * The cuts that wait for their records. It writes each when the store has them, and lets the
- * leaders replace lost objects. Cuts that still wait end with this controller.
+ * Completes backups on the active controller. A backup's manifest fixes each partition's end
+ * offset, but may be stored only when the leaders have uploaded all records up to those offsets.
+ * This class queues the waiting manifests, polls the object store, and writes each manifest when it
+ * is complete.
+ *
+ * <p>It asks leaders to upload at once if somebody is waiting, or if an object is missing or
+ * corrupt. The queue is only in memory, so a new controller captures new manifests after a
+ * failover.
  */
 final class PendingManifestWriter {
 
-  /** They wait for the leaders' next uploads, and for the end of open transactions. */
+  /**
+   * The limit for manifests that wait for the leaders' next uploads, or for open transactions to
+   * end.
+   */
   private static final int MAX_PENDING = 32;
 
   private static final long MAX_CHECK_PAUSE_MS = 10_000;
@@ -38,7 +47,7 @@ final class PendingManifestWriter {
   /** The longest time in which new backups rely on old objects without a look at them. */
   private static final long LIST_ALL_INTERVAL_MS = 3_600_000;
 
-  /** The last backup so far, and the newest pending cut that is complete. */
+  /** The last backup so far, and the newest pending manifest that is complete. */
   private record Checked(BackupManifest before, PendingManifest complete) {}
 
   private final BackupPort port;
@@ -49,12 +58,12 @@ final class PendingManifestWriter {
   private boolean checking;
   private long checkedAt;
   private long listAllAt;
-  private int asked;
+  private int lastRequestCount;
 
   /** Numbers of attempts: the last complete one, the last checked, the first after a known loss. */
-  private long completed;
+  private long lastCompletedAttempt;
 
-  private long checked;
+  private long lastCheckedAttempt;
   private long trustedFrom;
 
   private BackupManifest last;
@@ -69,7 +78,7 @@ final class PendingManifestWriter {
   }
 
   long completed() {
-    return completed;
+    return lastCompletedAttempt;
   }
 
   /** The last backup; null before the first check, or if there is none. */
@@ -77,12 +86,12 @@ final class PendingManifestWriter {
     return last;
   }
 
-  void add(PendingManifest cut) {
+  void add(PendingManifest manifest) {
     if (pending.size() == MAX_PENDING) {
       // The oldest one stays, because it completes first.
       pending.remove(1);
     }
-    pending.add(cut);
+    pending.add(manifest);
   }
 
   /** Earlier attempts may have seen an object that is lost now. */
@@ -101,39 +110,40 @@ final class PendingManifestWriter {
     long pauseMs =
         newest < urgentFrom
             ? Math.min(MAX_CHECK_PAUSE_MS, settings.intervalMs() / 6)
-            : settings.roundMs(asked) / 2;
-    if (newest > checked || port.nowMs() >= checkedAt + pauseMs) {
+            : settings.roundMs(lastRequestCount) / 2;
+    if (newest > lastCheckedAttempt || port.nowMs() >= checkedAt + pauseMs) {
       check(List.copyOf(pending), newest >= urgentFrom);
     }
   }
 
-  private void check(List<PendingManifest> cuts, boolean isUrgent) {
-    PendingManifest newest = cuts.get(cuts.size() - 1);
+  private void check(List<PendingManifest> manifests, boolean isUrgent) {
+    PendingManifest newest = manifests.get(manifests.size() - 1);
     BackupManifest known = last;
     MetadataImage image = port.image();
-    boolean listsAll = isUrgent || completed < trustedFrom || port.nowMs() >= listAllAt;
-    boolean isNew = newest.attempt > checked;
+    boolean listsAll = isUrgent || lastCompletedAttempt < trustedFrom || port.nowMs() >= listAllAt;
+    boolean isNew = newest.attempt > lastCheckedAttempt;
     boolean isStuck =
-        newest.cut.backup().id() - cuts.get(0).cut.backup().id() > settings.overdueMs() / 2;
-    checked = newest.attempt;
+        newest.manifest.backup().id() - manifests.get(0).manifest.backup().id()
+            > settings.overdueMs() / 2;
+    lastCheckedAttempt = newest.attempt;
     checking = true;
     port.offload(
         catalogs -> {
           BackupCatalog catalog = catalogs.at("");
           if (listsAll) {
             Set<String> damaged = damagedIn(catalog, image.clusterId(), isNew);
-            cuts.forEach(it -> it.listAll(damaged));
+            manifests.forEach(it -> it.listAll(damaged));
           }
           BackupManifest before = known != null ? known : lastIn(catalog, image.clusterId());
           PendingManifest complete = null;
-          for (PendingManifest each : cuts) {
-            if (each.complete(catalog, complete == null ? before : complete.cut, image)) {
+          for (PendingManifest each : manifests) {
+            if (each.complete(catalog, complete == null ? before : complete.manifest, image)) {
               complete = each;
             }
           }
           if (complete == null && isStuck) {
             // The other leaders have had time to upload the records of this one.
-            cuts.get(Math.max(0, cuts.size() / 2 - 1)).salvage(catalog, before);
+            manifests.get(Math.max(0, manifests.size() / 2 - 1)).salvage(catalog, before);
           }
           return new Checked(before, complete);
         },
@@ -147,12 +157,15 @@ final class PendingManifestWriter {
                 ProblemSource.LAST_BACKUP,
                 "the store lacks the last backup, and the next one is not complete yet");
           }
-          checked(cuts, isUrgent || isStuck && isNew);
+          checked(manifests, isUrgent || isStuck && isNew);
         },
         this::storeFailed);
   }
 
-  /** For each new cut, it looks whether an operator has put copies back. */
+  /**
+   * Lists the objects known to be corrupt. For each new manifest they are read again, because an
+   * operator may have put intact copies back.
+   */
   private static Set<String> damagedIn(BackupCatalog catalog, UUID cluster, boolean readsAgain) {
     DamagedObjects notes = new DamagedObjects(catalog.store(), cluster);
     return notes.list().stream()
@@ -160,76 +173,80 @@ final class PendingManifestWriter {
         .collect(Collectors.toSet());
   }
 
-  /** That of an earlier controller; null for none. A damaged one must not stop new backups. */
+  /**
+   * Reads the last backup that an earlier controller took. Returns null if there is none or it is
+   * corrupt, which must not prevent new backups.
+   */
   private static BackupManifest lastIn(BackupCatalog catalog, UUID cluster) {
     List<Backup> all = catalog.list(cluster);
     return all.isEmpty() ? null : catalog.readIfIntact(all.get(all.size() - 1));
   }
 
   private void completed(PendingManifest complete) {
-    // Earlier cuts that are still incomplete lack records that are gone.
+    // Earlier manifests that are still incomplete lack records that are gone.
     pending.removeIf(it -> it.attempt <= complete.attempt);
-    last = complete.cut;
-    completed = complete.attempt;
+    last = complete.manifest;
+    lastCompletedAttempt = complete.attempt;
     health.completed(last.backup(), complete.holdMs);
     health.clear(ProblemSource.STORE);
     if (!last.older().isEmpty()) {
       health.set(ProblemSource.LAST_BACKUP, last.olderText());
-    } else if (completed >= trustedFrom) {
+    } else if (lastCompletedAttempt >= trustedFrom) {
       health.clear(ProblemSource.LAST_BACKUP);
     }
   }
 
-  private void checked(List<PendingManifest> cuts, boolean hurries) {
-    PendingManifest newest = cuts.get(cuts.size() - 1);
-    // A later cut may also wait for uploads, which hides the loss.
+  private void checked(List<PendingManifest> manifests, boolean uploadsNow) {
+    PendingManifest newest = manifests.get(manifests.size() - 1);
+    // A later manifest may also wait for uploads, which hides the loss.
     List<LostRecords> losses =
-        cuts.stream()
-            .filter(it -> it.attempt > completed)
-            .flatMap(it -> it.lossesOf(newest.cut).stream())
+        manifests.stream()
+            .filter(it -> it.attempt > lastCompletedAttempt)
+            .flatMap(it -> it.lossesOf(newest.manifest).stream())
             .distinct()
             .toList();
     if (!losses.isEmpty()) {
       listAllAt = port.nowMs();
       health.set(ProblemSource.LAST_BACKUP, losses.get(0).text());
     }
-    if (newest.attempt > completed && newest.missing().isEmpty()) {
+    if (newest.attempt > lastCompletedAttempt && newest.missing().isEmpty()) {
       String reason =
           "%s is unavailable, so newer backups can restore only single other topics"
-              .formatted(newest.cut.metadata().nameOf(newest.unavailable.get(0)));
+              .formatted(newest.manifest.metadata().nameOf(newest.unavailable.get(0)));
       health.set(ProblemSource.STORE, reason);
       progress = new BackupProgress("waiting, because " + reason, 0, 0);
     }
     pending.removeIf(it -> it.attempt <= newest.attempt && it.missing().isEmpty());
-    Set<PartitionId> wanted = new LinkedHashSet<>(hurries ? newest.missing() : List.of());
+    Set<PartitionId> wanted = new LinkedHashSet<>(uploadsNow ? newest.missing() : List.of());
     losses.forEach(it -> wanted.add(it.partition()));
     upload(
-        newest.cut,
+        newest.manifest,
         wanted.stream().filter(port.image().partitions()::containsKey).toList(),
         losses);
   }
 
   /** Asks the leaders not to wait for their next upload. */
-  private void upload(BackupManifest cut, List<PartitionId> missing, List<LostRecords> losses) {
-    int total = cut.partitions().size();
-    asked = missing.size();
+  private void upload(
+      BackupManifest manifest, List<PartitionId> missing, List<LostRecords> losses) {
+    int total = manifest.partitions().size();
+    lastRequestCount = missing.size();
     if (!missing.isEmpty()) {
       progress =
           new BackupProgress(
               "waiting for the upload or the open transactions of "
-                  + cut.metadata().nameOf(missing.get(0)),
+                  + manifest.metadata().nameOf(missing.get(0)),
               total - missing.size(),
               total);
     }
     List<ReplicaRequestRounds.AddressedRequest> questions =
         missing.stream()
             .map(
-                it ->
+                partition ->
                     ReplicaRequestRounds.AddressedRequest.toLeader(
-                        it,
+                        partition,
                         port.image(),
                         BackupRequest.Kind.UPLOAD,
-                        cut.partitions().get(it).range().end()))
+                        manifest.partitions().get(partition).range().end()))
             .toList();
     Consumer<List<BackupResponse>> done = answers -> answered(missing, answers, losses);
     if (losses.isEmpty()) {
@@ -239,7 +256,10 @@ final class PendingManifestWriter {
     }
   }
 
-  /** A damaged object stays if it is the only copy of its other records. */
+  /**
+   * Handles the leaders' responses. A corrupt object is deleted only if the leader can upload its
+   * records again, because it may otherwise be the only copy of those that are still readable.
+   */
   private void answered(
       List<PartitionId> partitions, List<BackupResponse> answers, List<LostRecords> losses) {
     answers.stream()
@@ -267,17 +287,17 @@ final class PendingManifestWriter {
     }
     UUID cluster = port.image().clusterId();
     port.offload(
-        it ->
+        catalogs ->
             replaceable.stream()
-                .filter(new DamagedObjects(it.at("").store(), cluster)::delete)
+                .filter(new DamagedObjects(catalogs.at("").store(), cluster)::delete)
                 .toList(),
         deleted -> {
           deleted.forEach(
-              it ->
+              objectName ->
                   port.report(
                       true,
                       "Deleted the damaged object %s; its leader uploads the records again"
-                          .formatted(it)));
+                          .formatted(objectName)));
           pause();
         },
         this::storeFailed);

@@ -24,26 +24,37 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
-/** Fills the unavailable partitions of a cut with their parts in the last backup. */
+/**
+ * Lets a backup complete although some partitions have no reachable leader, by taking their offset
+ * ranges from the previous backup. Otherwise one offline partition would prevent backups of the
+ * whole cluster.
+ *
+ * <p>Those partitions are then older than the rest. The fallback is therefore refused if it could
+ * restore only part of a transaction, or if a partition belongs to an internal topic, such as those
+ * of entities, state machines and consumer groups.
+ */
 record UnavailablePartitionFallback(
-    BackupManifest cut, BackupManifest last, List<PartitionId> unavailable) {
+    BackupManifest manifest, BackupManifest last, List<PartitionId> unavailable) {
 
-  /** They must not tear a transaction apart, or set back entities, machines or groups. Blocks. */
+  /**
+   * Returns whether the older ranges can be used without splitting a transaction or rolling back an
+   * internal topic. Blocks.
+   */
   boolean areSafe(BackupCatalog catalog) {
-    MetadataImage image = cut.metadata();
+    MetadataImage image = manifest.metadata();
     return last != null
-        && last.backup().id() < cut.backup().id()
-        && !cut.partitions().isEmpty()
+        && last.backup().id() < manifest.backup().id()
+        && !manifest.partitions().isEmpty()
         && last.partitions().keySet().containsAll(unavailable)
         && unavailable.stream()
             .noneMatch(it -> TopicName.isInternal(image.topicsById().get(it.topicId()).name()))
         && image.partitionsOf(TopicName.TRANSACTIONS).stream()
-            .noneMatch(it -> mayTear(it, catalog));
+            .noneMatch(it -> maySplitTransaction(it, catalog));
   }
 
   /** Reads what one coordinator has written since the last backup. */
-  private boolean mayTear(PartitionId coordinator, BackupCatalog catalog) {
-    LogRange now = cut.partitions().get(coordinator).range();
+  private boolean maySplitTransaction(PartitionId coordinator, BackupCatalog catalog) {
+    LogRange now = manifest.partitions().get(coordinator).range();
     BackupManifest.PartitionRange part = last.partitions().get(coordinator);
     long from = part == null ? 0 : part.range().end();
     LeaderEpochs epochs = part == null ? LeaderEpochs.EMPTY : part.range().epochs();
@@ -59,45 +70,48 @@ record UnavailablePartitionFallback(
                 epochs.entries().stream().filter(it -> it.startOffset() < now.start()),
                 now.epochs().entries().stream().filter(it -> it.epoch() > known))
             .toList();
-    PartitionFolder folder = catalog.folder(cut.backup().clusterId(), coordinator);
+    PartitionFolder folder = catalog.folder(manifest.backup().clusterId(), coordinator);
     CoveringObjects cover =
         ArchiveListing.uploadsOf(
             new LogRange(
                 from, now.end(), from < now.start() ? LeaderEpochs.of(both) : now.epochs()),
             folder);
     return !cover.isComplete()
-        || cover.objects().stream().anyMatch(it -> tears(ArchivedObject.open(folder, it), cover));
+        || cover.objects().stream()
+            .anyMatch(it -> splitsTransaction(ArchivedObject.open(folder, it), cover));
   }
 
-  private boolean tears(ArchivedObject object, CoveringObjects cover) {
+  private boolean splitsTransaction(ArchivedObject object, CoveringObjects cover) {
     return IntStream.range(0, object.ranges())
         .boxed()
         .flatMap(it -> RecordBatches.list(object.read(it)).stream())
         .filter(it -> it.nextOffset() > cover.start() && it.baseOffset() < cover.end())
         .flatMap(it -> StreamSupport.stream(it.records().spliterator(), false))
-        .anyMatch(this::tears);
+        .anyMatch(this::splitsTransaction);
   }
 
   /**
-   * An older part lacks the records of a later commit, and the markers of its open transactions.
+   * Returns whether this record of a transaction coordinator conflicts with an older range, which
+   * lacks the records of later commits and the markers of its own open transactions.
    */
-  private boolean tears(Record record) {
+  private boolean splitsTransaction(Record record) {
     return TransactionRecord.CODEC.decode(SelectedBackup.valueOf(record))
-            instanceof TransactionRecord.Changed it
-        && (it.state() == TransactionState.PREPARE_COMMIT
-                && !Collections.disjoint(it.partitions(), unavailable)
+            instanceof TransactionRecord.Changed change
+        && (change.state() == TransactionState.PREPARE_COMMIT
+                && !Collections.disjoint(change.partitions(), unavailable)
             || unavailable.stream()
                 .map(last.partitions()::get)
                 .anyMatch(part -> part.stable() < part.range().end()));
   }
 
   BackupManifest whole() {
-    Map<PartitionId, BackupManifest.PartitionRange> parts = new LinkedHashMap<>(cut.partitions());
+    Map<PartitionId, BackupManifest.PartitionRange> parts =
+        new LinkedHashMap<>(manifest.partitions());
     Map<PartitionId, Long> older = new LinkedHashMap<>();
     for (PartitionId id : unavailable) {
       parts.put(id, last.partitions().get(id));
       older.put(id, last.older().getOrDefault(id, last.backup().timeMs()));
     }
-    return new BackupManifest(cut.backup(), cut.metadata(), parts, older);
+    return new BackupManifest(manifest.backup(), manifest.metadata(), parts, older);
   }
 }

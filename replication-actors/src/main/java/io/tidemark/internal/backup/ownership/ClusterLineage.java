@@ -17,9 +17,14 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The clusters in a store, and which one continues which. A restored cluster replaces its
- * relatives, unless they take another backup afterwards: then two clusters run, and only an
- * operator knows the right one.
+ * Works out which cluster's backups to restore when an object store contains those of several
+ * clusters. Every restore creates a cluster with a new ID, so after cluster B was restored from A,
+ * the next restore should normally use B's backups.
+ *
+ * <p>A restored cluster records which clusters it replaces, together with their last backups. If a
+ * replaced cluster takes another backup afterwards, both have been running, and an operator must
+ * choose. This class also rejects leftover restore settings that would discard a later cluster's
+ * data.
  */
 public record ClusterLineage(List<Member> members) {
   public record Member(Backup last, RestoreOrigin origin) {
@@ -55,30 +60,32 @@ public record ClusterLineage(List<Member> members) {
   }
 
   /**
-   * Reads the last backup of each cluster. Clusters without topics and planned rehearsals do not
-   * count. Another rehearsal may have served the users, if it has outlived its relatives. Blocks.
+   * Reads the last backup of each cluster. Clusters that never had topics and deliberate restore
+   * drills are ignored. A restore that became a drill only because its original was still running
+   * does count if it has outlived the related clusters, because it may have served users. Blocks.
    *
    * @param skipsUnreadable only if the cluster is already chosen
    */
   public static ClusterLineage in(BackupCatalog catalog, boolean skipsUnreadable) {
     Map<UUID, TreeMap<Long, Backup>> clusters = new LinkedHashMap<>();
-    for (Backup it : catalog.list()) {
-      clusters.computeIfAbsent(it.clusterId(), id -> new TreeMap<>()).put(it.id(), it);
+    for (Backup backup : catalog.list()) {
+      clusters.computeIfAbsent(backup.clusterId(), id -> new TreeMap<>()).put(backup.id(), backup);
     }
     List<Member> members = new ArrayList<>();
     for (TreeMap<Long, Backup> backups : clusters.values()) {
       Backup last = backups.lastEntry().getValue();
       try {
-        // A damaged cut must not hide the earlier ones. But only the last can rule a cluster out.
+        // A damaged manifest must not hide the earlier ones. But only the last can rule a cluster
+        // out.
         MetadataImage image =
             backups.descendingMap().values().stream()
                 .map(catalog::readIfIntact)
                 .filter(Objects::nonNull)
                 .findFirst()
-                .filter(it -> it.backup().equals(last) || counts(it.metadata()))
+                .filter(it -> it.backup().equals(last) || isRestoreCandidate(it.metadata()))
                 .orElseGet(() -> catalog.read(last))
                 .metadata();
-        if (counts(image)) {
+        if (isRestoreCandidate(image)) {
           members.add(new Member(last, image.backups().origin()));
         }
       } catch (RuntimeException e) {
@@ -88,10 +95,12 @@ public record ClusterLineage(List<Member> members) {
       }
     }
     return new ClusterLineage(
-        members.stream().filter(it -> members.stream().noneMatch(it::isRehearsalBefore)).toList());
+        members.stream()
+            .filter(member -> members.stream().noneMatch(member::isRehearsalBefore))
+            .toList());
   }
 
-  private static boolean counts(MetadataImage image) {
+  private static boolean isRestoreCandidate(MetadataImage image) {
     boolean hasHadTopics = !image.topicsById().isEmpty() || !image.deletedTopics().isEmpty();
     RestoreOrigin origin = image.backups().origin();
     return hasHadTopics
@@ -99,13 +108,13 @@ public record ClusterLineage(List<Member> members) {
         && !(origin.rehearsal() && origin.order().rehearsal());
   }
 
-  /** The origin of a cluster that restores this cut now. */
-  public RestoreOrigin originOf(BackupManifest cut, long nowMs) {
-    Member parent = new Member(cut.backup(), cut.metadata().backups().origin());
+  /** The origin of a cluster that restores this manifest now. */
+  public RestoreOrigin originOf(BackupManifest manifest, long nowMs) {
+    Member parent = new Member(manifest.backup(), manifest.metadata().backups().origin());
     List<Backup> relatives =
         members.stream()
             .filter(it -> it.root().equals(parent.root()))
-            // Another rehearsal runs no jobs, so it is no reason to hold those of this cluster.
+            // Another restore drill runs no jobs, so it is no reason to pause this cluster's.
             .filter(it -> !it.origin().rehearsal() || it.id().equals(parent.id()))
             .map(Member::last)
             .toList();
@@ -122,20 +131,22 @@ public record ClusterLineage(List<Member> members) {
   public UUID choose(RestoreOrder order, ClusterLineage own) {
     Member head = order.namesCluster() ? heirOf(order) : onlyHead(order);
     UUID chosen = head == null ? order.clusterId() : runningAt(order.timeMs(), head);
-    for (Member it : Stream.concat(heads().stream(), own.heads().stream()).toList()) {
-      if (!order.rehearsal() && order.asksSameAs(it.origin().order()) && !it.id().equals(chosen)) {
+    for (Member latest : Stream.concat(heads().stream(), own.heads().stream()).toList()) {
+      if (!order.rehearsal()
+          && order.asksSameAs(latest.origin().order())
+          && !latest.id().equals(chosen)) {
         throw new IllegalArgumentException(
             "these settings were used before, and would now lose the work of cluster %s. To keep it, set tidemark.restore.from to its store, without a time. To drop it, run 'tidemark restore' with --cluster %s"
-                .formatted(it, chosen));
+                .formatted(latest, chosen));
       }
       if (!order.rehearsal()
           && members.stream()
-              .anyMatch(old -> old.id().equals(chosen) && it.continues(old, order.timeMs()))) {
+              .anyMatch(old -> old.id().equals(chosen) && latest.continues(old, order.timeMs()))) {
         throw new IllegalArgumentException(
             "these settings would lose the later work of cluster %s. To keep it, %s. To drop it, run 'tidemark restore' with --cluster %s"
                 .formatted(
-                    it,
-                    members.contains(it)
+                    latest,
+                    members.contains(latest)
                         ? "name it in tidemark.restore.cluster"
                         : "set tidemark.restore.from to tidemark.backup.url",
                     chosen));
@@ -148,12 +159,12 @@ public record ClusterLineage(List<Member> members) {
   private List<Member> heads() {
     return members.stream()
         .filter(
-            it ->
+            member ->
                 members.stream()
                     .noneMatch(
                         other ->
                             !other.origin().rehearsal()
-                                && other.origin().replaced().contains(it.last())))
+                                && other.origin().replaced().contains(member.last())))
         .toList();
   }
 

@@ -13,12 +13,19 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Finds out whether a cluster that a restore would replace still runs. Both would then make the
- * same calls and run the same jobs. A running {@link StoreFolderOwnership} answers a claim with a
- * new mark.
+ * Checks, before a cluster restores itself at startup, whether the cluster that wrote the backup is
+ * still running. If both were active, they would make the same external calls and run the same
+ * jobs, so the restore then becomes a drill in which that work is paused.
+ *
+ * <p>The clusters communicate only through the object store. This check repeatedly writes a claim
+ * object into the original's folder, which a running original answers by writing a new fencing
+ * token ({@link StoreFolderOwnership}).
  */
 public final class OriginalClusterCheck {
-  /** An owner looks every two leases. The rest is for an election, or a slow store. */
+  /**
+   * How many claims, one per lease period, must go unanswered. A running owner checks every two
+   * periods, and the rest allows for an election or a slow store.
+   */
   private static final int CLAIMS = 10;
 
   private record Observation(Map<UUID, FencingToken> marks, boolean hasClaimed) {}
@@ -27,10 +34,13 @@ public final class OriginalClusterCheck {
   private final String url;
   private final List<UUID> clusters;
 
-  /** Without the right to write a claim, only the owner's regular mark shows that it runs. */
+  /**
+   * The deadline if the store is read-only for this cluster. Without claims, only the owner's
+   * periodic fencing token shows that it runs.
+   */
   private final long endsAt;
 
-  private Map<UUID, FencingToken> first;
+  private Map<UUID, FencingToken> initialTokens;
   private int claims;
   private boolean runs;
   private boolean hasEnded;
@@ -57,10 +67,10 @@ public final class OriginalClusterCheck {
     port.offload(
         it -> look(it.at(url).store()),
         look -> {
-          first = first == null ? look.marks() : first;
+          initialTokens = initialTokens == null ? look.marks() : initialTokens;
           claims += look.hasClaimed() ? 1 : 0;
-          runs = !first.equals(look.marks());
-          hasEnded = runs || first.isEmpty() || claims >= CLAIMS || port.nowMs() >= endsAt;
+          runs = !initialTokens.equals(look.marks());
+          hasEnded = runs || initialTokens.isEmpty() || claims >= CLAIMS || port.nowMs() >= endsAt;
           if (runs) {
             port.report(
                 true,

@@ -23,49 +23,68 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Takes and keeps the cluster's folder in the store, or finds that another cluster has it.
+ * Acquires and renews the cluster's exclusive right to write to its folder in the backup store. It
+ * runs on the active controller. A cluster started from copied disks has the same ID as its
+ * original, and the two would otherwise corrupt each other's backups.
  *
- * <p>After a restart of all nodes, a cluster cannot know whether it is a copy. So it claims the
- * folder, and waits. An owner that still runs answers with a new mark, which fences the copy. An
- * owner may be down for any time, so a cluster at new addresses also needs an operator's word.
+ * <p>The owner periodically commits a fencing token to its metadata log and then writes it to the
+ * store. A cluster that finds a token there which its metadata does not know is fenced, and stops
+ * uploading.
+ *
+ * <p>After a restart of all nodes, a cluster cannot know whether it is a clone. It therefore writes
+ * a claim object and waits, because an owner that still runs answers with a new token. The original
+ * may also just be down, so a cluster whose addresses have all changed additionally needs an
+ * operator's confirmation in {@code tidemark.backup.moved-to}.
  */
 public final class StoreFolderOwnership {
-  /** One claim follows another after a lease. The owner looks after two. */
+  /**
+   * How many claims, one per lease period, must go unanswered before the folder is taken. A running
+   * owner checks for claims every two periods.
+   */
   private static final int CLAIMS = 5;
 
-  /** For a cluster that has moved or was recovered. So an original that starts with it wins. */
+  /**
+   * The number of claims for a cluster that has moved or was recovered by force. It waits longer,
+   * so that an original that starts at the same time wins.
+   */
   private static final int DOUBTFUL_CLAIMS = 20;
 
   private static final int RIVAL_LEASES = 20;
   private static final int FAILURES = 3;
 
-  /** An older copy is fenced even while its original is down. */
+  /**
+   * How often the owner writes a new token. A clone made before the last token is fenced even while
+   * the original is down.
+   */
   static final long MARK_INTERVAL_MS = 60_000;
 
-  /** A recovered directory that has missed more is an old copy, and no survivor. */
+  /**
+   * How far the metadata may lag behind the store's token after a forced quorum recovery. A larger
+   * gap indicates an old clone rather than a surviving node.
+   */
   private static final long MAX_LOST_MS = 900_000;
 
-  private static final long MAX_TRUCE_MS = 86_400_000;
+  private static final long MAX_DELETION_PAUSE_MS = 86_400_000;
 
   private final BackupPort port;
   private final BackupSettings settings;
   private final BackupHealth health;
   private boolean busy;
-  private long lookAt;
+  private long checkAt;
   private int failures;
   private int claims;
 
-  /** The highest mark at the first claim. */
+  /** The highest fencing token at the first claim. */
   private FencingToken claimed;
 
   /** The state that the store has confirmed; null unless this cluster owns the folder. */
   private StoreOwnership owned;
 
-  /** The number of the last mark that this owner has stored. */
+  /** The number of the last fencing token that this owner has stored. */
   private long written;
 
   private Map<Integer, RegisteredBroker> admitted = Map.of();
-  private long stopwatchOffset = Long.MIN_VALUE;
+  private long clusterTimeOffset = Long.MIN_VALUE;
   private String rival;
   private long rivalAt;
 
@@ -85,27 +104,33 @@ public final class StoreFolderOwnership {
     return owned != null;
   }
 
-  /** The fenced cluster may be the real one, and its tiered records are only in this folder. */
+  /**
+   * Returns whether objects may be deleted. That waits after a competing cluster was seen, because
+   * the fenced cluster may be the real one, and its tiered records exist only in this folder.
+   */
   public boolean mayDelete() {
     return owns()
         && writer().rival().isEmpty()
         && (rival.isEmpty()
-            || port.nowMs() - rivalAt > Math.min(MAX_TRUCE_MS, settings.retentionMs()));
+            || port.nowMs() - rivalAt > Math.min(MAX_DELETION_PAUSE_MS, settings.retentionMs()));
   }
 
-  /** Above each committed number. It counts monotonic ms, so no wall clock can advance it. */
+  /**
+   * Returns the monotonic cluster time in ms, from which fencing tokens and backup IDs are taken.
+   * It continues above the last committed token, and no wall clock can advance it.
+   */
   public long stopwatch() {
     long now = port.nowMs();
-    stopwatchOffset = Math.max(stopwatchOffset, writer().mark().number() + 1 - now);
-    return now + stopwatchOffset;
+    clusterTimeOffset = Math.max(clusterTimeOffset, writer().mark().number() + 1 - now);
+    return now + clusterTimeOffset;
   }
 
   public void step() {
-    if (!busy && port.image().clusterId() != null && (port.nowMs() >= lookAt || hasNews())) {
+    if (!busy && port.image().clusterId() != null && (port.nowMs() >= checkAt || hasNews())) {
       busy = true;
       UUID cluster = port.image().clusterId();
       port.offload(
-          it -> new FencingTokenFolder(it.at("").store(), cluster).list(),
+          catalogs -> new FencingTokenFolder(catalogs.at("").store(), cluster).list(),
           this::listed,
           this::failed);
     }
@@ -130,7 +155,7 @@ public final class StoreFolderOwnership {
         && writer.knows(top)
         && top.term() == writer.mark().term()
         && (writer.admits(port.process()) || top.term() == port.process())) {
-      keep(found);
+      renewOwnership(found);
       return;
     }
     owned = null;
@@ -138,10 +163,10 @@ public final class StoreFolderOwnership {
     boolean isDoubtful =
         writer.standing() != Status.NORMAL || !writer.addresses().equals(addresses());
     boolean hasWaited = claims >= (isDoubtful || ownAddress().isEmpty() ? DOUBTFUL_CLAIMS : CLAIMS);
-    if (top != null && !writer.knows(top) && !mayBeLost(top)) {
-      giveWay();
-    } else if (top == null || (hasWaited && isAtHome())) {
-      take(found);
+    if (top != null && !writer.knows(top) && !mayBeFromLostQuorum(top)) {
+      fenceSelf();
+    } else if (top == null || (hasWaited && hasKnownOrConfirmedAddress())) {
+      takeOwnership(found);
     } else {
       if (hasWaited && ownAddress().isPresent()) {
         health.fail(
@@ -155,24 +180,24 @@ public final class StoreFolderOwnership {
     }
   }
 
-  private boolean isAtHome() {
+  private boolean hasKnownOrConfirmedAddress() {
     List<Integer> home = writer().addresses();
     return home.isEmpty()
         || port.image().brokers().values().stream()
-            .filter(it -> !it.fenced())
+            .filter(broker -> !broker.fenced())
             .anyMatch(
-                it ->
-                    home.contains(it.addressHash())
-                        || it.address().equals(settings.newClusterAddress()));
+                broker ->
+                    home.contains(broker.addressHash())
+                        || broker.address().equals(settings.newClusterAddress()));
   }
 
-  private boolean mayBeLost(FencingToken top) {
+  private boolean mayBeFromLostQuorum(FencingToken top) {
     return writer().standing() == Status.RECOVERED
         && top.equals(claimed)
         && top.number() - writer().mark().number() <= MAX_LOST_MS;
   }
 
-  private void keep(Listing found) {
+  private void renewOwnership(Listing found) {
     if (found.rival().isPresent()) {
       rival = found.rival().get();
       rivalAt = port.nowMs();
@@ -201,12 +226,12 @@ public final class StoreFolderOwnership {
     List<Integer> addresses = addresses();
     claims = 0;
     commit(
-        it -> it.advancedTo(number).admitting(processes, addresses, other),
+        ownership -> ownership.advancedTo(number).admitting(processes, addresses, other),
         () -> {
           owned = writer();
           FencingToken mark = owned.mark();
           write(
-              it -> it.mark(mark, found),
+              folder -> folder.mark(mark, found),
               2,
               () -> {
                 written = mark.number();
@@ -215,26 +240,32 @@ public final class StoreFolderOwnership {
         });
   }
 
-  /** The next look admits the processes, when the leases of an earlier owner have ended. */
-  private void take(Listing found) {
+  /**
+   * Takes over the folder by writing a first token. The nodes may write only after the next check,
+   * when an earlier owner's leases have expired.
+   */
+  private void takeOwnership(Listing found) {
     UUID cluster = port.image().clusterId();
     FencingToken top = found.top();
     port.offload(
-        it -> it.at("").list(cluster).stream().mapToLong(Backup::id).max().orElse(0),
+        catalogs -> catalogs.at("").list(cluster).stream().mapToLong(Backup::id).max().orElse(0),
         lastId -> {
           long above = Math.max(lastId, top == null ? 0 : top.number());
           FencingToken first = new FencingToken(Math.max(above + 1, stopwatch()), port.process());
           // The next look must still find a rival's note.
           Listing marks = new Listing(found.marks(), List.of());
           commit(
-              it -> it.beginning(first, top),
-              () -> write(it -> it.mark(first, marks), top == null ? 0 : 1, () -> {}));
+              ownership -> ownership.beginning(first, top),
+              () -> write(folder -> folder.mark(first, marks), top == null ? 0 : 1, () -> {}));
         },
         this::failed);
   }
 
-  /** The commit comes first, because a deposed controller does not know its successor's marks. */
-  private void giveWay() {
+  /**
+   * Fences this cluster. That is committed before it is reported, because a deposed controller
+   * would take its successor's tokens for another cluster's, but cannot commit.
+   */
+  private void fenceSelf() {
     String address = ownAddress().orElse("unknown");
     claims = 0;
     commit(
@@ -242,7 +273,7 @@ public final class StoreFolderOwnership {
         () -> {
           health.clear(ProblemSource.RIVAL);
           health.fail(ProblemSource.FOLDER, FencedObjectStore.FENCED);
-          write(it -> it.protest(address), 2, () -> {});
+          write(folder -> folder.protest(address), 2, () -> {});
         });
   }
 
@@ -252,7 +283,7 @@ public final class StoreFolderOwnership {
 
   private Optional<String> ownAddress() {
     return port.image().brokers().values().stream()
-        .filter(it -> processOf(it) == port.process())
+        .filter(broker -> processOf(broker) == port.process())
         .map(RegisteredBroker::address)
         .findAny();
   }
@@ -281,8 +312,8 @@ public final class StoreFolderOwnership {
   private void write(Consumer<FencingTokenFolder> change, int pauseLeases, Runnable done) {
     UUID cluster = port.image().clusterId();
     port.offload(
-        it -> {
-          change.accept(new FencingTokenFolder(it.at("").store(), cluster));
+        catalogs -> {
+          change.accept(new FencingTokenFolder(catalogs.at("").store(), cluster));
           return cluster;
         },
         written -> {
@@ -302,6 +333,6 @@ public final class StoreFolderOwnership {
 
   private void pause(int leases) {
     busy = false;
-    lookAt = port.nowMs() + leases * settings.leaseMs();
+    checkAt = port.nowMs() + leases * settings.leaseMs();
   }
 }

@@ -20,11 +20,13 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Finds out whether a cluster has data. Coordinators and state machines write records as soon as
- * their nodes start, so it reads the internal topics. Only offsets and state count as data there.
+ * Checks that a cluster has no application data before a whole backup is restored into it, so that
+ * a restore never overwrites anything. It asks all partition leaders for their offsets. Internal
+ * topics get bookkeeping records as soon as nodes start, so their contents are read as well: there,
+ * consumer offsets and the state of state machines or entities count as data.
  *
  * @param sealed whether all leaders must already reject writes. Then the result stays true
- * @param found gets what the data is; null when there is none
+ * @param found receives a description of the data; null when there is none
  * @param retry gets the reason why the result is unknown
  */
 public record EmptyClusterCheck(
@@ -40,9 +42,9 @@ public record EmptyClusterCheck(
     rounds.ask(
         all.stream()
             .map(
-                it ->
+                partition ->
                     ReplicaRequestRounds.AddressedRequest.toLeader(
-                        it, image, BackupRequest.Kind.DESCRIBE, 0))
+                        partition, image, BackupRequest.Kind.DESCRIBE, 0))
             .toList(),
         BackupResponse.class,
         timeoutMs,
@@ -75,11 +77,15 @@ public record EmptyClusterCheck(
     rounds.ask(
         asked.stream()
             .map(
-                it ->
+                partition ->
                     new ReplicaRequestRounds.AddressedRequest(
-                        image.partition(it).leader(),
+                        image.partition(partition).leader(),
                         FetchRequest.reader(
-                            it, image.partition(it).leaderEpoch(), 0, 0, FETCH_BYTES)))
+                            partition,
+                            image.partition(partition).leaderEpoch(),
+                            0,
+                            0,
+                            FETCH_BYTES)))
             .toList(),
         FetchResponse.class,
         timeoutMs,
@@ -106,8 +112,8 @@ public record EmptyClusterCheck(
     if (topic.equals(TopicName.GROUPS)) {
       return batch.records().stream()
           .anyMatch(
-              it ->
-                  GroupRecordCodec.decode(SelectedBackup.valueOf(it))
+              record ->
+                  GroupRecordCodec.decode(SelectedBackup.valueOf(record))
                       instanceof GroupRecord.OffsetsCommitted);
     }
     return TopicName.hasStandbys(topic)

@@ -32,12 +32,17 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Drives a restore through its phases, one step at a time. All progress is in the metadata and in
- * the replicas' logs, so the next controller continues without a client.
+ * Runs the restore of a whole cluster or a single topic from a backup, on the active controller. It
+ * selects the backup, checks that no data would be overwritten, and creates the topics without
+ * leaders. It then waits for the replicas to download their records from the object store, and lets
+ * leaders be elected. Only one restore runs at a time.
+ *
+ * <p>All progress is in the metadata and in the replicas' logs, so the next controller continues
+ * after a failover, even if the requesting client is gone.
  */
 public final class RestoreOrchestrator {
 
-  /** A call that waits for a restore learns of its end within this time. */
+  /** A client that waits for a restore learns of its end within this time. */
   private static final long ANSWER_MS = 60_000;
 
   /** Each step that waits or retries names its reason. */
@@ -56,7 +61,7 @@ public final class RestoreOrchestrator {
   private final BackupSettings settings;
   private final SourceBackupPin pin;
 
-  /** The last calls that have waited, and whether their restore was cancelled. */
+  /** The most recent requests that have waited for a restore, and whether it was cancelled. */
   private final Map<UUID, Boolean> waiting = new LinkedHashMap<>();
 
   private final List<Consumer<ControllerResponse>> cancels = new ArrayList<>();
@@ -66,19 +71,22 @@ public final class RestoreOrchestrator {
   /** Until then, a restore that has finished itself still counts as the answer to its task. */
   private long answersUntil;
 
-  /** The call whose restore has not begun yet; null for none. */
-  private TaskRequest wanted;
+  /** The request whose restore has not begun yet; null for none. */
+  private TaskRequest pendingRequest;
 
-  /** Null unless a cluster that restores itself asks, or has just asked, its original. */
-  private OriginalClusterCheck original;
+  /**
+   * During a restore at startup, the check whether the backup's cluster is still running; otherwise
+   * null.
+   */
+  private OriginalClusterCheck originalCheck;
 
   private RejectedRequest refused;
-  private BackupManifest cut;
-  private RestoreProgressTracker filling;
+  private BackupManifest manifest;
+  private RestoreProgressTracker progressTracker;
   private String step = "";
 
   /** Names a missing or damaged object; null for none. */
-  private String lost;
+  private String lostObject;
 
   public RestoreOrchestrator(
       BackupPort port, ReplicaRequestRounds rounds, BackupSettings settings) {
@@ -101,23 +109,31 @@ public final class RestoreOrchestrator {
   }
 
   private boolean hasWork() {
-    return wanted != null || busy || state().running() && !state().cancelled();
+    return pendingRequest != null || busy || state().running() && !state().cancelled();
   }
 
-  /** The result answers each later request of this call. */
+  /**
+   * Cancels the restore. The returned supplier gives the current response each time the client
+   * polls.
+   */
   public Supplier<ControllerResponse> cancel() {
     ControllerResponse[] answer = {BackupResponses.running(new BackupProgress("cancelling", 0, 0))};
     if (cancels.size() == MAX_CALLS) {
       cancels.remove(0);
     }
     cancels.add(
-        it ->
+        response ->
             answer[0] =
-                it instanceof ControllerResponse.Failed ? it : BackupResponses.done(List.of(), 0));
+                response instanceof ControllerResponse.Failed
+                    ? response
+                    : BackupResponses.done(List.of(), 0));
     return () -> answer[0];
   }
 
-  /** Between two steps, so that no decision of the restore follows it. */
+  /**
+   * Runs only between two steps of the restore, so that none of its metadata changes can follow the
+   * cancellation.
+   */
   private void cancelNow() {
     boolean wasRunning = hasWork();
     busy = true;
@@ -126,8 +142,8 @@ public final class RestoreOrchestrator {
         answer -> {
           if (wasRunning && !(answer instanceof ControllerResponse.Failed)) {
             waiting.replaceAll((id, before) -> true);
-            wanted = null;
-            lost = null;
+            pendingRequest = null;
+            lostObject = null;
           }
           cancels.forEach(it -> it.accept(answer));
           cancels.clear();
@@ -137,7 +153,7 @@ public final class RestoreOrchestrator {
 
   /** Why the running restore makes no progress; null if it does. */
   String problem() {
-    return lost == null && step.contains(BECAUSE) ? step : lost;
+    return lostObject == null && step.contains(BECAUSE) ? step : lostObject;
   }
 
   public ControllerResponse answer(UUID id, BackupTask task) {
@@ -154,27 +170,29 @@ public final class RestoreOrchestrator {
       waiting.remove(waiting.keySet().iterator().next());
     }
     if (isFor(task, state) && !state.running()) {
-      return filling == null || cut == null
+      return progressTracker == null || manifest == null
           ? BackupResponses.done(List.of(state.backup()), 0)
-          : BackupResponses.done(cut, filling.progress("").total());
+          : BackupResponses.done(manifest, progressTracker.progress("").total());
     }
-    if (isFor(task, state) && lost != null) {
+    if (isFor(task, state) && lostObject != null) {
       return new ControllerResponse.Failed(
           ErrorCode.KAFKA_STORAGE_ERROR,
-          lost
+          lostObject
               + ". The restore continues when the object is back; repeat this call to wait for it, or cancel it");
     }
-    if (state.running() ? !isFor(task, state) : wanted != null && !wanted.task().equals(task)) {
+    if (state.running()
+        ? !isFor(task, state)
+        : pendingRequest != null && !pendingRequest.task().equals(task)) {
       return new ControllerResponse.Failed(
           ErrorCode.INVALID_REQUEST, "another restore is running; wait for its end, or cancel it");
     }
     if (!state.running()) {
-      step = wanted == null ? "looking for the backup" : step;
-      wanted = new TaskRequest(id, task);
+      step = pendingRequest == null ? "looking for the backup" : step;
+      pendingRequest = new TaskRequest(id, task);
     }
     return BackupResponses.running(
-        state.phase() == Phase.FILLING && filling != null
-            ? filling.progress(step)
+        state.phase() == Phase.FILLING && progressTracker != null
+            ? progressTracker.progress(step)
             : new BackupProgress(step, 0, 0));
   }
 
@@ -198,7 +216,7 @@ public final class RestoreOrchestrator {
     if (!busy && !cancels.isEmpty()) {
       cancelNow();
     }
-    if (!pin.step(state.running() ? !state.cancelled() : busy || original != null)
+    if (!pin.step(state.running() ? !state.cancelled() : busy || originalCheck != null)
         || !hasWork()
         || busy
         || port.nowMs() < stepAt
@@ -207,26 +225,29 @@ public final class RestoreOrchestrator {
     }
     busy = true;
     if (!state.running()) {
-      begin(wanted);
+      begin(pendingRequest);
       return;
     }
-    wanted = null;
-    if (cut == null) {
-      port.offload(it -> it.cutOf(state), this::read, this::storeFailed);
+    pendingRequest = null;
+    if (manifest == null) {
+      port.offload(catalogs -> catalogs.cutOf(state), this::read, this::storeFailed);
     } else if (state.phase() == Phase.CHECKING) {
-      check(true, data -> decide(BackupChanges.checked(cut, data == null)));
+      check(true, data -> decide(BackupChanges.checked(manifest, data == null)));
     } else if (state.phase() == Phase.CREATING) {
-      decide(BackupChanges.create(cut, port.voters()));
+      decide(BackupChanges.create(manifest, port.voters()));
     } else if (port.image().backups().topics().containsValue(true)) {
-      filling = filling == null ? new RestoreProgressTracker(port, rounds, settings, cut) : filling;
-      filling.step(this::polled);
+      progressTracker =
+          progressTracker == null
+              ? new RestoreProgressTracker(port, rounds, settings, manifest)
+              : progressTracker;
+      progressTracker.step(this::polled);
     } else {
       port.report(
           false,
           "The backup of %s of cluster %s is restored"
               .formatted(state.backup().time(), state.backup().clusterId()));
-      if (!cut.older().isEmpty()) {
-        port.report(true, "In the restored backup, " + cut.olderText());
+      if (!manifest.older().isEmpty()) {
+        port.report(true, "In the restored backup, " + manifest.olderText());
       }
       answersUntil = port.image().backups().isClosed() ? port.nowMs() + ANSWER_MS : 0;
       decide(BackupChanges.opened());
@@ -234,14 +255,14 @@ public final class RestoreOrchestrator {
   }
 
   private void begin(TaskRequest call) {
-    if (original != null && !original.hasEnded()) {
-      original.step(
+    if (originalCheck != null && !originalCheck.hasEnded()) {
+      originalCheck.step(
           () -> pause("asking whether the original still runs", settings.leaseMs()), this::refuse);
       return;
     }
     UUID own = port.image().clusterId();
-    filling = null;
-    lost = null;
+    progressTracker = null;
+    lostObject = null;
     ControllerResponse refusal =
         call.task().topic().isEmpty() ? BackupChanges.refuseRestore(port.image()) : null;
     if (refusal != null) {
@@ -251,11 +272,13 @@ public final class RestoreOrchestrator {
     long now = port.wallClockMs();
     port.offload(
         catalogs -> {
-          SelectedBackup it = SelectedBackup.of(call.task(), own, settings.enabled(), catalogs);
+          SelectedBackup selected =
+              SelectedBackup.of(call.task(), own, settings.enabled(), catalogs);
           return new Chosen(
-              it,
-              it.restore().whole()
-                  ? ClusterLineage.in(catalogs.at(call.task().url()), true).originOf(it.cut(), now)
+              selected,
+              selected.restore().whole()
+                  ? ClusterLineage.in(catalogs.at(call.task().url()), true)
+                      .originOf(selected.manifest(), now)
                   : RestoreOrigin.NONE);
         },
         chosen -> pin.begin(chosen.choice().restore(), () -> begin(call, chosen), this::refuse),
@@ -264,33 +287,33 @@ public final class RestoreOrchestrator {
 
   private void begin(TaskRequest call, Chosen chosen) {
     SelectedBackup choice = chosen.choice();
-    cut = choice.cut();
+    manifest = choice.manifest();
     if (!choice.restore().whole()) {
-      decide(BackupChanges.copy(cut, choice.restore(), call.id(), port.voters()));
+      decide(BackupChanges.copy(manifest, choice.restore(), call.id(), port.voters()));
       return;
     }
     Collection<RestoreOrder> orders = port.image().backups().orders().values();
-    if (original == null
+    if (originalCheck == null
         && !orders.isEmpty()
         && orders.stream().noneMatch(RestoreOrder::rehearsal)) {
       List<UUID> replaced =
-          Stream.concat(Stream.of(cut.backup()), chosen.origin().replaced().stream())
+          Stream.concat(Stream.of(manifest.backup()), chosen.origin().replaced().stream())
               .map(Backup::clusterId)
               .distinct()
               .toList();
-      original = new OriginalClusterCheck(port, settings, call.task().url(), replaced);
+      originalCheck = new OriginalClusterCheck(port, settings, call.task().url(), replaced);
       pause(step, 0);
       return;
     }
     RestoreOrigin origin =
-        chosen.origin().with(RestoreOrder.NONE, original != null && original.runs());
-    original = null;
-    // This first check keeps a mistaken call from stopping the writes of a cluster in use.
+        chosen.origin().with(RestoreOrder.NONE, originalCheck != null && originalCheck.runs());
+    originalCheck = null;
+    // This first check keeps a mistaken request from stopping the writes of a cluster in use.
     check(
         false,
         data -> {
           if (data == null) {
-            decide(BackupChanges.seal(cut, choice.restore(), origin));
+            decide(BackupChanges.seal(manifest, choice.restore(), origin));
           } else {
             refuse(BackupChanges.notEmpty(data));
           }
@@ -311,9 +334,9 @@ public final class RestoreOrchestrator {
         decision,
         answer -> {
           if (!(answer instanceof ControllerResponse.Failed failed)) {
-            wanted = null;
+            pendingRequest = null;
             pause("creating the topics", 0);
-          } else if (wanted != null && !failed.error().isRetriable()) {
+          } else if (pendingRequest != null && !failed.error().isRetriable()) {
             refuse(failed);
           } else {
             pause("waiting, because " + failed.message(), settings.holdMs());
@@ -326,26 +349,27 @@ public final class RestoreOrchestrator {
   }
 
   private void refuse(ControllerResponse response) {
-    refused = new RejectedRequest(wanted.id(), response);
-    wanted = null;
-    original = null;
-    cut = null;
+    refused = new RejectedRequest(pendingRequest.id(), response);
+    pendingRequest = null;
+    originalCheck = null;
+    manifest = null;
     busy = false;
   }
 
   private void read(BackupManifest found) {
-    cut = found;
-    lost = null;
+    manifest = found;
+    lostObject = null;
     busy = false;
   }
 
   private void storeFailed(RuntimeException failure) {
-    lost = failure instanceof ObjectStoreException it && !it.isLost() ? null : failure.getMessage();
+    lostObject =
+        failure instanceof ObjectStoreException it && !it.isLost() ? null : failure.getMessage();
     pause("retrying, because " + failure.getMessage(), settings.timeoutMs());
   }
 
   private void polled(RestoreProgressTracker.Poll poll) {
-    lost = poll.lost();
+    lostObject = poll.lost();
     pause(poll.step(), poll.pauseMs());
   }
 

@@ -25,8 +25,10 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Watches the replicas that read a backup, and opens each topic when all its live replicas are
- * complete. Replicas that are down catch up from the leaders later.
+ * Polls the replicas that are downloading a backup during a restore, and reports their progress.
+ * When all live replicas of a topic have their complete logs, it asks the controller to elect the
+ * topic's first leaders, so that clients never see a partly restored topic. Replicas that are down
+ * catch up from the leaders later.
  */
 final class RestoreProgressTracker {
 
@@ -41,35 +43,38 @@ final class RestoreProgressTracker {
   private final BackupPort port;
   private final ReplicaRequestRounds rounds;
   private final BackupSettings settings;
-  private final BackupManifest cut;
+  private final BackupManifest manifest;
   private final RestoreState restore;
-  private final TieredObjectCopier copies;
+  private final TieredObjectCopier tieredCopier;
   private final Set<UUID> opening = new HashSet<>();
   private final long total;
-  private long missing;
+  private long remainingOffsets;
 
   RestoreProgressTracker(
-      BackupPort port, ReplicaRequestRounds rounds, BackupSettings settings, BackupManifest cut) {
+      BackupPort port,
+      ReplicaRequestRounds rounds,
+      BackupSettings settings,
+      BackupManifest manifest) {
     this.port = port;
     this.rounds = rounds;
     this.settings = settings;
-    this.cut = cut;
+    this.manifest = manifest;
     this.restore = port.image().backups().restore();
-    this.copies = new TieredObjectCopier(port, restore);
+    this.tieredCopier = new TieredObjectCopier(port, restore);
     Collection<PartitionId> all =
         restore.whole()
-            ? cut.partitions().keySet()
-            : cut.metadata().partitionsOf(restore.copy().topic());
+            ? manifest.partitions().keySet()
+            : manifest.metadata().partitionsOf(restore.copy().topic());
     this.total =
         all.stream()
-            .map(it -> cut.partitions().get(it).range())
+            .map(it -> manifest.partitions().get(it).range())
             .mapToLong(it -> it.end() - it.start())
             .sum();
-    this.missing = total;
+    this.remainingOffsets = total;
   }
 
   BackupProgress progress(String step) {
-    return new BackupProgress(step, total - missing, total);
+    return new BackupProgress(step, total - remainingOffsets, total);
   }
 
   void step(Consumer<Poll> done) {
@@ -107,7 +112,8 @@ final class RestoreProgressTracker {
     for (TopicImage topic : topics) {
       boolean complete = true;
       for (PartitionId id : image.partitionsOf(topic.name())) {
-        LogRange range = cut.partitions().get(BackupLogReader.sourceOf(id, restore, cut)).range();
+        LogRange range =
+            manifest.partitions().get(BackupLogReader.sourceOf(id, restore, manifest)).range();
         List<Integer> live = BackupChanges.liveReplicas(id, image);
         long slowest = live.isEmpty() ? 0 : range.end();
         complete &= !live.isEmpty();
@@ -128,15 +134,15 @@ final class RestoreProgressTracker {
         left += range.end() - Math.max(range.start(), slowest);
       }
       if (complete
-          && BackupLogReader.staysTiered(topic.id(), restore, cut)
-          && !copies.haveCopied(topic)) {
-        step = copies.step();
-        lost = lost == null ? copies.lost() : lost;
+          && BackupLogReader.staysTiered(topic.id(), restore, manifest)
+          && !tieredCopier.haveCopied(topic)) {
+        step = tieredCopier.step();
+        lost = lost == null ? tieredCopier.lost() : lost;
       } else if (complete && opening.size() < MAX_OPENING && opening.add(topic.id())) {
         port.decide(BackupChanges.open(topic, image), answer -> opening.remove(topic.id()));
       }
     }
-    missing = Math.min(missing, left);
+    remainingOffsets = Math.min(remainingOffsets, left);
     return new Poll(step, lost, pauseMs);
   }
 }

@@ -24,10 +24,17 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** The backup that a restore uses, and the first state of that restore. */
-public record SelectedBackup(BackupManifest cut, RestoreState restore) {
+/**
+ * The backup that was chosen for a restore request, together with the restore's initial state for
+ * the metadata log. {@link #of} searches the object store for the newest backup at or before the
+ * requested time. If the backups of several clusters could be meant, it fails rather than guess.
+ */
+public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
 
-  /** If so many partial cuts lack a topic, it is the reason why they are partial. */
+  /**
+   * How many partial manifests are searched for a topic. If all of them lack it, that topic is
+   * probably the one that could not be backed up.
+   */
   private static final int MAX_PARTIAL = 32;
 
   /**
@@ -39,38 +46,42 @@ public record SelectedBackup(BackupManifest cut, RestoreState restore) {
    */
   static SelectedBackup of(
       BackupTask task, UUID own, boolean hasStore, BackupCatalogProvider catalogs) {
-    BackupManifest cut = choose(task, own, catalogs.at(task.url()));
+    BackupManifest manifest = choose(task, own, catalogs.at(task.url()));
     RestoreState whole =
         new RestoreState(
             RestoreState.Phase.NONE,
             task.url(),
-            cut.backup(),
+            manifest.backup(),
             task.timeMs(),
             RestoreState.TopicCopy.NONE,
             hasStore,
             0);
     if (task.topic().isEmpty()) {
-      return new SelectedBackup(cut, whole);
+      return new SelectedBackup(manifest, whole);
     }
     if (TopicName.isInternal(task.topic()) || TopicName.isInternal(task.newName())) {
       throw new IllegalArgumentException(
           "cannot restore topic '%s' as '%s': internal topics return only with the whole cluster"
               .formatted(task.topic(), task.newName()));
     }
-    if (!hasTopic(cut, task)) {
+    if (!hasTopic(manifest, task)) {
       throw new IllegalArgumentException(
           "the backup of %s has no topic '%s'; choose a time at which it existed"
-              .formatted(cut.backup().time(), task.topic()));
+              .formatted(manifest.backup().time(), task.topic()));
     }
     RestoreState.TopicCopy copy =
-        new RestoreState.TopicCopy(task.topic(), task.newName(), commits(cut, whole, catalogs));
+        new RestoreState.TopicCopy(
+            task.topic(), task.newName(), commits(manifest, whole, catalogs));
     return new SelectedBackup(
-        cut,
+        manifest,
         new RestoreState(
             whole.phase(), whole.url(), whole.backup(), whole.askedMs(), copy, false, 0));
   }
 
-  /** The time never decides between clusters: the right one may just have no backup of it. */
+  /**
+   * Chooses the cluster first, and then its backup. The requested time must not select another
+   * cluster merely because the intended one has no backup that old.
+   */
   private static BackupManifest choose(BackupTask task, UUID own, BackupCatalog catalog) {
     boolean isWhole = task.topic().isEmpty();
     UUID cluster = task.clusterId();
@@ -82,26 +93,26 @@ public record SelectedBackup(BackupManifest cut, RestoreState restore) {
     List<Backup> all = isWhole && cluster.equals(own) ? List.of() : catalog.list(cluster);
     Backup whole = latestFirst(all, task).findFirst().orElse(null);
     if (!isWhole) {
-      for (Backup it :
+      for (Backup candidate :
           latestFirst(catalog.listPartial(cluster), task)
               .filter(it -> whole == null || it.id() > whole.id())
               .limit(MAX_PARTIAL)
               .toList()) {
-        BackupManifest partial = catalog.read(it);
+        BackupManifest partial = catalog.read(candidate);
         if (hasTopic(partial, task)) {
           return partial;
         }
       }
     }
-    BackupManifest cut = whole == null ? null : catalog.read(whole);
-    if (cut == null || isWhole && cut.topics().isEmpty()) {
+    BackupManifest manifest = whole == null ? null : catalog.read(whole);
+    if (manifest == null || isWhole && manifest.topics().isEmpty()) {
       throw noBackup(task, "cluster " + cluster, catalog);
     }
-    return cut;
+    return manifest;
   }
 
-  private static boolean hasTopic(BackupManifest cut, BackupTask task) {
-    return cut.topics().stream().anyMatch(it -> it.name().equals(task.topic()));
+  private static boolean hasTopic(BackupManifest manifest, BackupTask task) {
+    return manifest.topics().stream().anyMatch(it -> it.name().equals(task.topic()));
   }
 
   /** After a wrong clock, the order of times is not that of the backups. */
@@ -117,7 +128,8 @@ public record SelectedBackup(BackupManifest cut, RestoreState restore) {
   private static UUID onlyOther(BackupTask task, UUID own, BackupCatalog catalog) {
     List<Backup> others =
         catalog.list().stream().filter(it -> !it.clusterId().equals(own)).toList();
-    // A damaged last cut must not keep an operator from an earlier one.
+    // Avoid reading manifests if there is only one cluster, so that a corrupt latest manifest does
+    // not prevent restoring an earlier one.
     if (others.stream().map(Backup::clusterId).distinct().count() == 1) {
       return others.get(0).clusterId();
     }
@@ -147,11 +159,15 @@ public record SelectedBackup(BackupManifest cut, RestoreState restore) {
                     : " at or before " + Instant.ofEpochMilli(task.timeMs())));
   }
 
-  /** Such a transaction has all of its records in the cut, and perhaps some of its markers. */
+  /**
+   * Returns the producer IDs of transactions that were in the middle of committing at the time of
+   * the backup. The backup has all of their records but may lack their markers, which the restore
+   * of a single topic must add.
+   */
   private static List<Long> commits(
-      BackupManifest cut, RestoreState whole, BackupCatalogProvider catalogs) {
+      BackupManifest manifest, RestoreState whole, BackupCatalogProvider catalogs) {
     Map<String, Long> decided = new TreeMap<>();
-    for (PartitionId id : cut.metadata().partitionsOf(TopicName.TRANSACTIONS)) {
+    for (PartitionId id : manifest.metadata().partitionsOf(TopicName.TRANSACTIONS)) {
       BackupLogReader source = new BackupLogReader(catalogs, whole, id);
       LogState log = LogState.EMPTY;
       for (LogEvent event = source.next(log); event != null; event = source.next(log)) {
@@ -166,11 +182,12 @@ public record SelectedBackup(BackupManifest cut, RestoreState restore) {
 
   private static void note(RecordBatch batch, Map<String, Long> decided) {
     for (Record record : batch.records()) {
-      if (TransactionRecord.CODEC.decode(valueOf(record)) instanceof TransactionRecord.Changed it
-          && it.epoch() == batch.leaderEpoch()) {
-        decided.remove(it.id());
-        if (it.state() == TransactionState.PREPARE_COMMIT) {
-          decided.put(it.id(), it.marker().producerId());
+      if (TransactionRecord.CODEC.decode(valueOf(record))
+              instanceof TransactionRecord.Changed change
+          && change.epoch() == batch.leaderEpoch()) {
+        decided.remove(change.id());
+        if (change.state() == TransactionState.PREPARE_COMMIT) {
+          decided.put(change.id(), change.marker().producerId());
         }
       }
     }

@@ -8,7 +8,12 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** Keeps another cluster from deleting the backup that this one restores. */
+/**
+ * Keeps the backup that this cluster is restoring from being deleted by the cluster that wrote it,
+ * which may still be running and expiring old backups. It writes a marker object (a pin) into that
+ * cluster's folder in the object store, renews it periodically, and removes it after the restore.
+ * If the store is read-only, the restore continues without this protection.
+ */
 final class SourceBackupPin {
   private static final long RENEWAL_MS = 600_000;
 
@@ -48,7 +53,9 @@ final class SourceBackupPin {
           restore,
           () ->
               port.offload(
-                  it -> it.at(restore.url()).read(restore.backup()), cut -> next.run(), expired));
+                  catalogs -> catalogs.at(restore.url()).read(restore.backup()),
+                  manifest -> next.run(),
+                  expired));
     } else {
       next.run();
     }
@@ -70,7 +77,7 @@ final class SourceBackupPin {
     pinned = restore;
     change(
         restore,
-        (holds, own) -> holds.pin(own, restore.backup()),
+        (constraints, own) -> constraints.pin(own, restore.backup()),
         failure -> {
           renewAt = port.nowMs() + (failure == null ? RENEWAL_MS : 10 * settings.timeoutMs());
           if (failure != null && !hasWarned) {
@@ -96,9 +103,10 @@ final class SourceBackupPin {
         };
     busy = true;
     port.offload(
-        it -> {
+        catalogs -> {
           change.accept(
-              new BackupExpiryConstraints(it.at(restore.url()), restore.backup().clusterId()), own);
+              new BackupExpiryConstraints(catalogs.at(restore.url()), restore.backup().clusterId()),
+              own);
           return own;
         },
         done -> next.accept(null),

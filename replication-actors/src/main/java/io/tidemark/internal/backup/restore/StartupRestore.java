@@ -19,11 +19,15 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Starts the restore that {@code tidemark.restore.from} orders, as an operator's call would. It has
- * no caller, so it reports each obstacle, and retries.
+ * Starts the restore of a new cluster whose nodes have the setting {@code tidemark.restore.from}.
+ * On the active controller, it checks that the nodes' restore settings agree, chooses the source
+ * cluster, and submits the task to {@link RestoreOrchestrator}.
+ *
+ * <p>No client is waiting for the result, so problems are reported in the log and the cluster's
+ * status. It keeps retrying rather than let the cluster start without its data.
  */
 public final class StartupRestore {
-  private static final String WORK = "The restore";
+  private static final String FAILURE_LABEL = "The restore";
 
   private final BackupPort port;
   private final RestoreOrchestrator restores;
@@ -71,7 +75,8 @@ public final class StartupRestore {
     choosing = true;
     port.offload(
         catalogs -> {
-          // First, so that it never looks newer if both are the same store.
+          // Read the cluster's own store first. If both URLs name the same store, a backup taken
+          // between the two reads would otherwise look like newer data elsewhere.
           ClusterLineage own =
               settings.enabled()
                   ? ClusterLineage.in(catalogs.at(""), order.namesCluster())
@@ -86,17 +91,20 @@ public final class StartupRestore {
         failure -> failed(BackupResponses.shortened(failure.getMessage())));
   }
 
-  /** Short, because the status cuts a reason off. */
+  /**
+   * Groups the nodes by their settings to keep the text short, because the status truncates long
+   * reasons.
+   */
   private static String nodesBySettings(Map<Integer, RestoreOrder> orders) {
     Map<String, List<Integer>> nodes = new TreeMap<>();
     orders.forEach(
-        (id, it) -> {
+        (id, order) -> {
           String text =
-              it.url()
-                  + (it.namesCluster() ? " of cluster " + it.clusterId() : "")
-                  + (it.timeMs() == Long.MAX_VALUE
+              order.url()
+                  + (order.namesCluster() ? " of cluster " + order.clusterId() : "")
+                  + (order.timeMs() == Long.MAX_VALUE
                       ? ""
-                      : " at " + Instant.ofEpochMilli(it.timeMs()));
+                      : " at " + Instant.ofEpochMilli(order.timeMs()));
           nodes.computeIfAbsent(text, key -> new ArrayList<>()).add(id);
         });
     return nodes.entrySet().stream()
@@ -123,6 +131,6 @@ public final class StartupRestore {
       port.report(true, "The restore cannot continue, and the controller retries: " + reason);
     }
     problem = reason;
-    port.setFailure(WORK, reason);
+    port.setFailure(FAILURE_LABEL, reason);
   }
 }

@@ -22,9 +22,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Copies the old records of restored tiered topics to the new cluster's own folders, because the
- * backup's may expire. It begins when a topic's replicas are complete, so it sees each object that
- * they rely on.
+ * Copies the old records of topics with tiered storage from the backup into the restored cluster's
+ * own folder in the object store. Replicas do not download these records during a restore, and
+ * cannot keep reading them from the backup, which may expire. Copying begins once a topic's
+ * replicas have their complete logs, so that it includes every object that they rely on.
  */
 final class TieredObjectCopier {
 
@@ -34,7 +35,7 @@ final class TieredObjectCopier {
 
   private final BackupPort port;
   private final RestoreState restore;
-  private final UUID own;
+  private final UUID ownClusterId;
   private final Deque<Work> queue = new ArrayDeque<>();
 
   /** How much work of each topic waits or runs. */
@@ -46,7 +47,7 @@ final class TieredObjectCopier {
   TieredObjectCopier(BackupPort port, RestoreState restore) {
     this.port = port;
     this.restore = restore;
-    this.own = port.image().clusterId();
+    this.ownClusterId = port.image().clusterId();
   }
 
   /** Starts or continues the topic's copies, and returns whether all are done. */
@@ -64,7 +65,7 @@ final class TieredObjectCopier {
   private List<Work> copiesOf(
       PartitionId id, Predicate<ObjectName> wanted, BackupCatalogProvider catalogs) {
     Set<ObjectName> copied =
-        Set.copyOf(ArchiveListing.list(catalogs.at("").folder(own, id)).names());
+        Set.copyOf(ArchiveListing.list(catalogs.at("").folder(ownClusterId, id)).names());
     return new BackupLogReader(catalogs, restore, id)
         .remote().stream()
             .filter(it -> wanted.test(it) && !copied.contains(it))
@@ -74,7 +75,7 @@ final class TieredObjectCopier {
 
   private List<Work> copy(PartitionId id, ObjectName name, BackupCatalogProvider catalogs) {
     PartitionFolder from = catalogs.at(restore.url()).folder(restore.backup().clusterId(), id);
-    PartitionFolder to = catalogs.at("").folder(own, id);
+    PartitionFolder to = catalogs.at("").folder(ownClusterId, id);
     try {
       ObjectRewrite.copy(name, from, to);
       return List.of();
@@ -82,7 +83,8 @@ final class TieredObjectCopier {
       if (!e.isLost() || from.has(name)) {
         throw e;
       }
-      // The source's controller has merged it. Otherwise this fails, too.
+      // The source cluster has probably merged the object, so copy its replacement. If the records
+      // are really lost, the new listing fails.
       return copiesOf(id, it -> it.first() < name.end() && name.first() < it.end(), catalogs);
     }
   }

@@ -11,7 +11,12 @@ import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.wire.ProducerClock;
 import java.util.concurrent.TimeUnit;
 
-/** The agreed time of a node. Its broker sets it, and any thread may read it. */
+/**
+ * An actor system extension that provides the agreed time, the median of all nodes' wall clocks.
+ * Use it instead of the system clock for irreversible steps such as deleting expired data, which
+ * one wrong clock must not trigger. The node's broker updates it from heartbeat responses, and any
+ * thread may read it.
+ */
 public final class ClusterClock implements Extension {
   private static final ExtensionId<ClusterClock> ID =
       new ExtensionId<>() {
@@ -23,7 +28,7 @@ public final class ClusterClock implements Extension {
         }
       };
 
-  private static final String WORK = "Retention by time";
+  private static final String FAILURE_LABEL = "Retention by time";
 
   private record State(AgreedTimeOffsets offsets, ClockJumpGuard doubt) {}
 
@@ -54,10 +59,10 @@ public final class ClusterClock implements Extension {
     ClockJumpGuard next = doubt.with(newer, TimeUnit.NANOSECONDS.toMillis(nanos()));
     if (next.exists() && !doubt.exists()) {
       failures.report(
-          WORK,
+          FAILURE_LABEL,
           "it waits, because this node's clock has leapt ahead, or the node was down for long. Check the time. A leap of up to a day counts after an hour. To confirm a larger one, stop the node, and delete the file 'clock' in its directory");
     } else if (!next.exists() && doubt.exists()) {
-      failures.clear(WORK);
+      failures.clear(FAILURE_LABEL);
     }
     state = new State(newer, next);
   }
@@ -69,11 +74,15 @@ public final class ClusterClock implements Extension {
 
   public AgreedTime now() {
     State known = state;
-    AgreedTime it = known.offsets().at(nanos(), System.currentTimeMillis());
-    return new AgreedTime(it.earliestMs(), it.latestMs(), it.isKnown(), known.doubt().exists());
+    AgreedTime time = known.offsets().at(nanos(), System.currentTimeMillis());
+    return new AgreedTime(
+        time.earliestMs(), time.latestMs(), time.isKnown(), known.doubt().exists());
   }
 
-  /** The time to store where a later expiry counts from it: too late is safe, too early is not. */
+  /**
+   * Returns a timestamp from which a later expiry will be measured. It is the later of the local
+   * and the agreed time, because a timestamp that is too early would make data expire early.
+   */
   public long stampMs() {
     long ownMs = System.currentTimeMillis();
     return Math.max(ownMs, state.offsets().at(nanos(), ownMs).latestMs());

@@ -15,7 +15,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Runs the actor for backups while this node is the active controller, a new one in each epoch. */
+/**
+ * Starts the child actor that coordinates backups and restores when this node becomes the active
+ * controller, and stops it when the node loses that role. A failed actor is restarted with a
+ * backoff. If it keeps failing, that is reported as a fatal failure of the node.
+ */
 final class BackupActorSupervisor {
 
   /** The actor has failed, or its pause after that is over. */

@@ -5,7 +5,10 @@ import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import java.util.function.Consumer;
 
-/** A message to the actor that works on backups. It runs only while its controller is active. */
+/**
+ * A message to the actor that coordinates backups and restores, which runs only on the active
+ * controller's node.
+ */
 public interface BackupMessage {
 
   /** The committed metadata, and the number of voters. It is the first message. */

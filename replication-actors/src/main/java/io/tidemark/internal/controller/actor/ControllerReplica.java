@@ -59,11 +59,13 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * A node's member of the controller quorum, either a voter or an observer. This actor runs {@link
- * ControllerReplicaCore}. It sends committed metadata to this node's broker.
+ * The actor on every node that replicates the metadata log, and that acts as the active controller
+ * while the node leads the controller quorum. {@link ControllerReplicaCore} makes the decisions,
+ * and this actor supplies the disk, network and timers. It forwards committed metadata to the
+ * node's broker actor.
  *
- * <p>It stops when its log is damaged. After a restart, it recovers the state that is on disk, and
- * keeps the metadata that it had applied.
+ * <p>The actor stops if its log is corrupt. After a restart it recovers from disk, but keeps the
+ * metadata that it had already applied, so that the node's view never goes backwards.
  */
 public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
     implements ControllerPort {
@@ -97,7 +99,10 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
   /** This node is about to stop, so another one should lead. */
   public record Resign() implements ReplicaMessage.Local {}
 
-  /** A decision that the actor for backups wants. That of an earlier epoch gets no answer. */
+  /**
+   * A metadata change requested by the backup actor. It is ignored if that actor has since been
+   * replaced.
+   */
   public record Decide(
       ActorRef<BackupMessage> sender,
       MetadataDecision decision,
@@ -228,7 +233,8 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
             sender(
                 wrapped,
                 ask.replyTo(),
-                it -> new ReplicaMessage.QuorumReply(self(), new Reply(ask.requestId(), it))));
+                response ->
+                    new ReplicaMessage.QuorumReply(self(), new Reply(ask.requestId(), response))));
   }
 
   private void onVote(ReplicaMessage.Vote ask) {
@@ -236,12 +242,14 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
         .askedToVote(
             ask.request(),
             ask.expected(),
-            sender(ask, ask.replyTo(), it -> new VoteReply(self(), it)));
+            sender(ask, ask.replyTo(), response -> new VoteReply(self(), response)));
   }
 
   private void onHello(ReplicaMessage.Hello hello) {
     core.gate()
-        .greeted(hello.request(), sender(hello, hello.replyTo(), it -> new HelloReply(self(), it)));
+        .greeted(
+            hello.request(),
+            sender(hello, hello.replyTo(), response -> new HelloReply(self(), response)));
   }
 
   private <A> Sender<A> sender(
@@ -249,9 +257,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
     ActorRef<FromQuorumMember> member = replyTo.unsafeUpcast();
     return new Sender<>(
         request.from(),
-        it -> transport.reply(member, reply.apply(it)),
-        it -> transport.reply(member, new Outdated(self(), it)),
-        it -> transport.reply(member, new ReplicaMessage.Rejected(self(), it)));
+        response -> transport.reply(member, reply.apply(response)),
+        expected -> transport.reply(member, new Outdated(self(), expected)),
+        reason -> transport.reply(member, new ReplicaMessage.Rejected(self(), reason)));
   }
 
   private NodeIdentity self() {
@@ -267,7 +275,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
   }
 
   private void onControllerAsk(ReplicaMessage.ControllerAsk ask) {
-    core.requested(ask.request(), it -> transport.answer(ask, it));
+    core.requested(ask.request(), response -> transport.answer(ask, response));
   }
 
   private Behavior<ReplicaMessage> onDecide(Decide decide) {
@@ -390,13 +398,13 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
 
   @Override
   public void controllerMoved(int leader, String address) {
-    Consumer<ReplicaMessage.ControllerAsk> way = null;
+    Consumer<ReplicaMessage.ControllerAsk> sendToController = null;
     if (setup.member().address().equals(address)) {
-      way = getContext().getSelf()::tell;
+      sendToController = getContext().getSelf()::tell;
     } else if (address != null) {
-      way = transport.senderTo(address);
+      sendToController = transport.senderTo(address);
     }
-    setup.broker().tell(new ControllerMoved(leader, address, way));
+    setup.broker().tell(new ControllerMoved(leader, address, sendToController));
   }
 
   @Override

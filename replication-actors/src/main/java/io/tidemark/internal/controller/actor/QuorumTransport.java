@@ -23,7 +23,11 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Sends messages to other members of the quorum. */
+/**
+ * Sends the messages of the controller quorum and the controller to other nodes over Akka remoting.
+ * Raft messages and broker heartbeats use Artery's control stream, so that heavy data traffic does
+ * not delay them and cause needless failovers.
+ */
 final class QuorumTransport implements ControllerPort.Network {
   /** The answer to {@link #askLogEnd}. */
   record LogEnd(ControllerInput.LogEndReported report) implements ReplicaMessage.Local {}
@@ -31,7 +35,10 @@ final class QuorumTransport implements ControllerPort.Network {
   /** Path of a node's quorum member. */
   private static final String PATH = "/system/tidemark/controller";
 
-  /** Only frees an unanswered question. The controller repeats it sooner, and any answer counts. */
+  /**
+   * This timeout only releases the resources of an unanswered ask. The controller retries sooner,
+   * and accepts the answer to any attempt.
+   */
   private static final Duration LOG_END_ANSWER = Duration.ofSeconds(10);
 
   private final ActorContext<ReplicaMessage> context;

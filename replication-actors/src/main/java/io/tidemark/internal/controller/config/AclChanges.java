@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
 
-/** Creates, deletes and lists access rules. A repeated request changes nothing. */
+/**
+ * Handles the controller's requests to create, delete and list Kafka-style ACLs, which are stored
+ * in the metadata log. Requests are idempotent, so clients can retry them.
+ */
 public final class AclChanges {
   public static final int MAX_ACLS = 10_000;
 

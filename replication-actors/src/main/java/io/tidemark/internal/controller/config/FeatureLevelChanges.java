@@ -18,10 +18,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Sets the feature level of a new cluster, and raises it (KIP-778).
+ * Sets and raises the cluster's feature level on the active controller. Like Kafka's metadata
+ * version (KIP-778), this number determines which record and message formats may be used, so that
+ * different releases can run together during a rolling upgrade.
  *
- * <p>It raises the level only while all registered nodes are in service. A node that is down may be
- * in a roll-back, and would then never start.
+ * <p>The level is raised only while all registered nodes are running and support it. A node that is
+ * down may be in the middle of a rollback to an older release, which could then never start.
  */
 public final class FeatureLevelChanges {
   /** A new cluster waits this long for the registrations of its voters. */
@@ -83,7 +85,8 @@ public final class FeatureLevelChanges {
   }
 
   /**
-   * Gives a new cluster the level of its backup, so that a restore never ends a roll-back.
+   * Gives a restored cluster the feature level of its backup. A higher level would take away the
+   * option of rolling back to an older release.
    *
    * @return a refusal, or null
    */
@@ -139,7 +142,7 @@ public final class FeatureLevelChanges {
     return new ControllerResponse.LevelRaised(ErrorCode.NONE, Math.max(level, target));
   }
 
-  /** After a roll-back, this node may be the controller before it has registered its own build. */
+  /** After a rollback, this node may be the controller before it has registered its own build. */
   private int reachable(MetadataImage image) {
     return Math.min(own.maxLevel(), image.versions().commonLevel());
   }

@@ -14,7 +14,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeSet;
 
-/** Checks and stores settings that change at run time. A repeated request changes nothing. */
+/**
+ * Validates the settings that operators can change at run time, and writes them to the metadata
+ * log: replication throttles, client quotas, SCRAM credentials and the pausing of replica moves.
+ * Requests are idempotent, so clients can retry them.
+ */
 public final class SettingsChanges {
   /** Limits the size of a snapshot. */
   public static final int MAX_OWNERS = 10_000;

@@ -7,7 +7,11 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.quorum.model.VoterChange;
 import java.util.List;
 
-/** An action that a {@code ControllerCore} requests; actions must be executed in order. */
+/**
+ * An action, such as appending metadata records or sending a reply, that {@code ControllerCore}
+ * returns to its caller because the controller's logic performs no I/O itself. Effects must be
+ * executed in order.
+ */
 public sealed interface ControllerEffect {
 
   /**

@@ -7,7 +7,10 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import java.util.List;
 
-/** An input of a {@code ControllerCore}. */
+/**
+ * An event that drives {@code ControllerCore}, the controller's decision logic: a request, a timer
+ * tick, or news from the controller quorum about leadership and commits.
+ */
 public sealed interface ControllerInput {
 
   /**

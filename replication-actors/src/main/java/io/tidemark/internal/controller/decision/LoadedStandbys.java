@@ -11,8 +11,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The hot standbys that could lead at once, from the brokers' heartbeats (M4). It is not in the
- * log, because it only decides between replicas that may all lead.
+ * Tracks which replicas have loaded their partition's state machines or journal state into memory,
+ * as reported in the brokers' heartbeats. The active controller prefers these hot standbys as
+ * leaders, because they can serve requests without first replaying the log (M4).
+ *
+ * <p>This information is not stored in the metadata log. Losing it is harmless, because it only
+ * decides between replicas that can all lead safely.
  */
 public final class LoadedStandbys {
   /** A new topic's replicas load at about the same time, and need no move. */
@@ -35,7 +39,7 @@ public final class LoadedStandbys {
 
   /** The partitions whose leaders stay unloaded, for example because they have older code. */
   public List<PartitionId> toMove(MetadataImage image, long now) {
-    Map<PartitionId, Long> still = new LinkedHashMap<>();
+    Map<PartitionId, Long> stillWaiting = new LinkedHashMap<>();
     byBroker.keySet().retainAll(image.brokers().keySet());
     for (Set<PartitionId> loaded : byBroker.values()) {
       for (PartitionId id : loaded) {
@@ -43,13 +47,13 @@ public final class LoadedStandbys {
         if (state != null
             && byBroker.containsKey(state.leader())
             && !isLoaded(id, state.leader())) {
-          still.put(id, waitingSince.getOrDefault(id, now));
+          stillWaiting.put(id, waitingSince.getOrDefault(id, now));
         }
       }
     }
-    waitingSince = still;
-    return still.keySet().stream()
-        .filter(id -> now - still.get(id) >= PATIENCE_NANOS)
+    waitingSince = stillWaiting;
+    return stillWaiting.keySet().stream()
+        .filter(id -> now - stillWaiting.get(id) >= PATIENCE_NANOS)
         .sorted(Comparator.comparing(PartitionId::toString))
         .limit(MAX_MOVES)
         .toList();

@@ -22,8 +22,10 @@ import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
 
 /**
- * Builds one atomic batch of metadata records. Each record is applied immediately, so that later
- * decisions in the same batch see it.
+ * Collects the records of one controller decision, which are then appended to the metadata log as
+ * an atomic batch. For example, fencing a broker and electing new leaders for its partitions take
+ * effect together. Each record is immediately applied to the builder's own view of the metadata, so
+ * that later steps of the decision see it.
  */
 public final class MetadataBatchBuilder {
   private final List<MetadataRecord> records = new ArrayList<>();
@@ -51,9 +53,13 @@ public final class MetadataBatchBuilder {
     return records.isEmpty();
   }
 
-  /** Applies the record as the other nodes will read it. So it throws here, if it would there. */
+  /**
+   * Adds a record after encoding and decoding it, so that a record that other nodes could not apply
+   * fails here, before it reaches the log.
+   */
   public void add(MetadataRecord record) {
-    // A partition's state has only numbers, and a fail-over waits for thousands of them.
+    // Partition changes skip the round trip: they contain no text that could fail to encode, and a
+    // failover waits for thousands of them.
     MetadataRecord read =
         record instanceof PartitionChanged
             ? record
@@ -126,7 +132,7 @@ public final class MetadataBatchBuilder {
       return new PartitionLeaderElection(image.brokers(), topic.config(), isLoaded);
     }
     Map<Integer, RegisteredBroker> brokers = new HashMap<>(image.brokers());
-    offline.forEach(id -> brokers.computeIfPresent(id, (same, it) -> it.asFenced(false)));
+    offline.forEach(id -> brokers.computeIfPresent(id, (same, broker) -> broker.asFenced(false)));
     return new PartitionLeaderElection(brokers, topic.config(), isLoaded);
   }
 

@@ -12,7 +12,10 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 
 /**
- * Decides one partition's leader, ISR and ELR from the state of the brokers (KIP-497, KIP-966).
+ * Computes a partition's next leader, in-sync replicas (ISR) and eligible leader replicas (ELR) for
+ * the controller, for example when a broker fails or returns (KIP-497, KIP-966). The ELR are
+ * replicas that have left the ISR but still have all committed records, so they can lead without
+ * data loss.
  *
  * <p>Invariants of each result, if they held before: ISR and ELR are disjoint subsets of the
  * replicas. The ELR is empty when the ISR has at least min ISR members. A leader is in the ISR. All
@@ -20,7 +23,10 @@ import java.util.function.IntPredicate;
  * member that leaves it then is still complete.
  */
 public final class PartitionLeaderElection {
-  /** The epoch of an unclean election that a forced recovery has ordered. */
+  /**
+   * A placeholder for a partition's unclean epoch. It means that the partition still awaits its
+   * first election after a forced quorum recovery.
+   */
   public static final int EPOCH_TO_COME = Integer.MAX_VALUE;
 
   private final Map<Integer, RegisteredBroker> brokers;
@@ -72,7 +78,8 @@ public final class PartitionLeaderElection {
     if (now.leader() == PartitionState.NO_LEADER || now.leaderEpoch() > state.leaderEpoch()) {
       return Optional.of(now).filter(it -> it != state);
     }
-    return Optional.of(led(now, now.leader(), now.isr(), now.elr(), now.recovering()));
+    return Optional.of(
+        withNewLeaderEpoch(now, now.leader(), now.isr(), now.elr(), now.recovering()));
   }
 
   /**
@@ -105,10 +112,10 @@ public final class PartitionLeaderElection {
    * a change, so that older proposals can no longer be accepted.
    */
   public PartitionState alter(PartitionState state, Set<Integer> isr, boolean recovering) {
-    return settle(state, isr, Set.of(), recovering).orElseGet(() -> confirmed(state));
+    return settle(state, isr, Set.of(), recovering).orElseGet(() -> withNextPartitionEpoch(state));
   }
 
-  private static PartitionState confirmed(PartitionState state) {
+  private static PartitionState withNextPartitionEpoch(PartitionState state) {
     return new PartitionState(
         state.replicas(),
         state.isr(),
@@ -177,10 +184,10 @@ public final class PartitionLeaderElection {
             .findFirst();
     return first
         .filter(id -> state.leader() != PartitionState.NO_LEADER && id != state.leader())
-        .map(id -> led(state, id, state.isr(), state.elr(), state.recovering()));
+        .map(id -> withNewLeaderEpoch(state, id, state.isr(), state.elr(), state.recovering()));
   }
 
-  private static PartitionState led(
+  private static PartitionState withNewLeaderEpoch(
       PartitionState state, int leader, List<Integer> isr, List<Integer> elr, boolean recovering) {
     return new PartitionState(
         state.replicas(),
@@ -250,11 +257,14 @@ public final class PartitionLeaderElection {
   }
 
   private Outcome choose(
-      int present, List<Integer> replicas, Collection<Integer> inSync, Set<Integer> complete) {
+      int currentLeader,
+      List<Integer> replicas,
+      Collection<Integer> inSync,
+      Set<Integer> complete) {
     List<Integer> isr = inOrder(replicas, inSync::contains);
-    boolean leads = isr.contains(present);
-    if (leads && eligible(present)) {
-      return new Outcome(present, isr);
+    boolean leads = isr.contains(currentLeader);
+    if (leads && eligible(currentLeader)) {
+      return new Outcome(currentLeader, isr);
     }
     List<Integer> live = inOrder(isr, this::eligible);
     Optional<Integer> next =
@@ -267,8 +277,8 @@ public final class PartitionLeaderElection {
     if (eligibleReplica.isPresent()) {
       return new Outcome(eligibleReplica.get(), List.of(eligibleReplica.get()));
     }
-    boolean stays = leads && !brokers.get(present).fenced();
-    return new Outcome(stays ? present : PartitionState.NO_LEADER, isr);
+    boolean stays = leads && !brokers.get(currentLeader).fenced();
+    return new Outcome(stays ? currentLeader : PartitionState.NO_LEADER, isr);
   }
 
   private boolean eligible(int brokerId) {

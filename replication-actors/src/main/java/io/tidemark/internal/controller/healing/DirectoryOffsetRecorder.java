@@ -14,8 +14,10 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Records how much of the metadata log each directory has, so that an old copy of it is noticed.
- * Each record makes the log longer, so the offsets also rise in an idle cluster.
+ * Periodically writes to the metadata log how far each node's data directory has replicated that
+ * log. If a node later starts with a shorter log, its disk must have been rolled back, for example
+ * to a snapshot, and {@code StaleDirectoryCheck} keeps it from voting. Each record makes the log
+ * longer, so the offsets also rise in an idle cluster.
  *
  * <p>Invariant: a recorded offset is committed and flushed in that directory, so its log never ends
  * below it again.
@@ -30,9 +32,11 @@ final class DirectoryOffsetRecorder {
 
   void step(ControllerInput.Heal input, MetadataBatchBuilder changes, long now) {
     MetadataImage image = changes.image();
-    // A node that stops may later form a majority with an old copy. It leaves with fresh offsets.
+    // Record at once while a node shuts down. It may later form a majority with a rolled-back node,
+    // and needs recent offsets to detect that.
     boolean isAnyLeaving =
-        image.brokers().values().stream().anyMatch(it -> it.shuttingDown() && !it.fenced());
+        image.brokers().values().stream()
+            .anyMatch(broker -> broker.shuttingDown() && !broker.fenced());
     if (now < nextAt && !isAnyLeaving) {
       return;
     }
@@ -41,16 +45,18 @@ final class DirectoryOffsetRecorder {
     Stream.concat(
             input.voters().stream().map(Voter::directoryId),
             image.brokers().values().stream()
-                .filter(it -> image.nodes().of(it.id()).mode() != NodeState.Mode.NO_STORAGE)
+                .filter(broker -> image.nodes().of(broker.id()).mode() != NodeState.Mode.NO_STORAGE)
                 .map(RegisteredBroker::directoryId))
         .forEach(directory -> seen.put(directory, image.nodes().seenOffset(directory)));
     QuorumDescription quorum = input.quorum();
     Stream.concat(quorum.voters().stream(), quorum.observers().stream())
-        .filter(it -> it.directoryId() != null && seen.containsKey(it.directoryId()))
+        .filter(member -> member.directoryId() != null && seen.containsKey(member.directoryId()))
         .forEach(
-            it ->
+            member ->
                 seen.merge(
-                    it.directoryId(), Math.min(it.endOffset(), quorum.highWatermark()), Math::max));
+                    member.directoryId(),
+                    Math.min(member.endOffset(), quorum.highWatermark()),
+                    Math::max));
     changes.add(NodesImage.recordOf(seen));
   }
 }

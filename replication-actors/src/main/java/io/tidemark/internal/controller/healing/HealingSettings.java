@@ -3,6 +3,9 @@ package io.tidemark.internal.controller.healing;
 import java.time.Duration;
 
 /**
+ * The delays after which the active controller replaces failed nodes and rebalances replicas
+ * without an operator.
+ *
  * @param replaceDownNodeAfter other nodes take the replicas and the vote of a node that is down for
  *     this long
  * @param rebalanceDelay moves for balance begin when the nodes have not changed for this long

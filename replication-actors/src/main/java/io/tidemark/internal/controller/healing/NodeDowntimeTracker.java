@@ -5,8 +5,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * How long each node has been down. Its absences add up until it has run for half of the limit
- * without a break. So a node in a crash loop counts as lost, too.
+ * Measures how long each node has been down, so that the active controller can move the node's
+ * replicas elsewhere after {@code tidemark.healing.heal-after}. Separate outages add up until the
+ * node has run for half of that time without interruption. Otherwise a node in a crash loop would
+ * never be replaced.
  */
 final class NodeDowntimeTracker {
   /**
@@ -32,14 +34,19 @@ final class NodeDowntimeTracker {
     this.limitNanos = limitNanos;
   }
 
-  /** An unregistered node is kept for as long as a running one, because its loop may go on. */
+  /**
+   * Updates the downtimes from the brokers' fencing state. An unregistered node is remembered as
+   * long as a running one, because its crash loop may continue.
+   */
   void update(Map<Integer, RegisteredBroker> brokers, long now) {
-    streaks.values().removeIf(it -> !it.isDown() && now - it.since() >= limitNanos / 2);
+    streaks
+        .values()
+        .removeIf(history -> !history.isDown() && now - history.since() >= limitNanos / 2);
     streaks.replaceAll(
-        (id, it) -> it.next(brokers.containsKey(id) && brokers.get(id).fenced(), now));
+        (id, history) -> history.next(brokers.containsKey(id) && brokers.get(id).fenced(), now));
     brokers.values().stream()
         .filter(RegisteredBroker::fenced)
-        .forEach(it -> streaks.putIfAbsent(it.id(), new Streak(true, now, 0, 1)));
+        .forEach(history -> streaks.putIfAbsent(history.id(), new Streak(true, now, 0, 1)));
   }
 
   /** Only for a node that is down. */

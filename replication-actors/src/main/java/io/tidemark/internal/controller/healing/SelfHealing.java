@@ -21,23 +21,29 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The work that the active controller does without a request: it notices lost nodes, moves votes,
- * and starts the moves of the {@link ReassignmentPlanner}.
+ * Restores redundancy and balance without an operator. The active controller calls it periodically
+ * to mark nodes as lost when they have been down for too long, to replace such nodes as voters of
+ * the controller quorum, and to start the partition reassignments that {@link ReassignmentPlanner}
+ * proposes.
  *
- * <p>Only timers are kept here. All progress is in the metadata, so the next controller continues.
+ * <p>Only timers are kept in memory. All progress is in the metadata log, so the next controller
+ * continues after a failover.
  */
 public final class SelfHealing {
   /**
-   * A plan visits all partitions. So a large cluster pauses between two plans, for so long for each
-   * so many partitions. Otherwise each change of one ISR would cost as much as a plan. A new
-   * controller begins with such a pause: on a busy machine, each plan could cause the next
+   * The pause between two plans for every {@link #PLAN_PARTITIONS} partitions. Planning visits all
+   * partitions, which is too expensive to repeat after each ISR change. A new controller also
+   * begins with this pause, because on a busy host planning could delay it enough to cause the next
    * election.
    */
   private static final long PLAN_PAUSE_NANOS = 250_000_000;
 
   private static final int PLAN_PARTITIONS = 500;
 
-  /** Nodes that start together start their types one after the other, and need no move. */
+  /**
+   * How long to wait before moving a replica to a node that runs its state machine type. Nodes that
+   * start together register their types at slightly different times.
+   */
   private static final long HOST_PATIENCE_NANOS = 3_000_000_000L;
 
   private final HealingSettings settings;
@@ -45,7 +51,7 @@ public final class SelfHealing {
   private final Function<MetadataImage, ReassignmentPlan> planner;
   private final VoterHealing voters = new VoterHealing();
   private final DirectoryOffsetRecorder directories;
-  private final NodeDowntimeTracker absences;
+  private final NodeDowntimeTracker downtime;
   private int expectedVoters = Integer.MAX_VALUE;
 
   /** The metadata for which the planner last found no move; null for none. */
@@ -54,7 +60,7 @@ public final class SelfHealing {
   private long planAt = Long.MIN_VALUE;
   private List<RegisteredBroker> running = List.of();
 
-  /** Since then the same nodes have run, and there was work for the balance. */
+  /** Since when rebalancing has been needed without any change in the set of running nodes. */
   private long unevenSince;
 
   private boolean wasEven = true;
@@ -66,7 +72,7 @@ public final class SelfHealing {
     this.planner = planner;
     this.settings = settings;
     this.registration = registration;
-    this.absences = new NodeDowntimeTracker(settings.replaceDownNodeAfter().toNanos());
+    this.downtime = new NodeDowntimeTracker(settings.replaceDownNodeAfter().toNanos());
     this.directories = new DirectoryOffsetRecorder(settings.seenInterval().toNanos());
   }
 
@@ -88,13 +94,13 @@ public final class SelfHealing {
 
   private void noticeAbsences(
       List<Voter> voting, MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
-    absences.update(changes.image().brokers(), now);
+    downtime.update(changes.image().brokers(), now);
     for (RegisteredBroker broker : changes.image().brokers().values()) {
       int id = broker.id();
       NodeState node = changes.image().nodes().of(id);
       if (!broker.fenced()) {
         changes.changeNode(id, it -> it.withLost(false));
-      } else if (!node.lost() && absences.isOverLimit(id, now)) {
+      } else if (!node.lost() && downtime.isOverLimit(id, now)) {
         changes.changeNode(id, it -> it.withLost(true));
         effects.add(
             new ControllerEffect.Warn(
@@ -114,7 +120,7 @@ public final class SelfHealing {
 
   private boolean hasLeft(RegisteredBroker down, long now) {
     return down.shuttingDown()
-        || absences.presentNanos(down.id(), now) >= settings.forgetAfter().toNanos();
+        || downtime.presentNanos(down.id(), now) >= settings.forgetAfter().toNanos();
   }
 
   private void move(MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
@@ -139,7 +145,7 @@ public final class SelfHealing {
     planned = plan.moves().isEmpty() ? image : null;
 
     // Replicas would otherwise return to a node in a crash loop at each of its starts.
-    boolean isAnyOnProbation = eligible.stream().anyMatch(it -> absences.isOnProbation(it.id()));
+    boolean isAnyOnProbation = eligible.stream().anyMatch(it -> downtime.isOnProbation(it.id()));
     boolean isStable =
         !isAnyOnProbation && now - unevenSince >= settings.rebalanceDelay().toNanos();
     Map<Purpose, Integer> started = new EnumMap<>(Purpose.class);

@@ -21,15 +21,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Keeps the number of working voters. A voter with a new directory gets its vote back, and the vote
- * of a lost or draining node moves to another one. A quorum of fewer than three voters grows with
- * the cluster.
+ * Keeps the controller quorum at full strength by changing its voters automatically. A voter whose
+ * disk was replaced is added again with its new data directory. A voter that has been down for too
+ * long, or that an operator is draining, is replaced by another node. A quorum of fewer than three
+ * voters grows to three once there are enough nodes.
  *
- * <p>Invariant: the metadata names the successor before the old voter is removed. So a controller
- * that fails between the two changes of the voters leaves no vote behind.
+ * <p>Invariant: the successor is recorded in the metadata before the old voter is removed. A
+ * replacement takes two separate changes, and a controller failover between them must not leave the
+ * quorum one voter short.
  */
 final class VoterHealing {
-  /** Gives each change its turn, because the quorum may refuse one until another is done. */
+  /**
+   * Rotates through the pending changes, because the quorum may refuse one until another is done.
+   */
   private int turn;
 
   void step(Heal input, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
@@ -67,10 +71,10 @@ final class VoterHealing {
     MetadataImage image = changes.image();
     int id = successor.id();
     NodeState node = image.nodes().of(id);
-    int old = node.takesVoteOf();
+    int oldVoterId = node.takesVoteOf();
     boolean votes = votes(successor, voters);
-    boolean oldIsListed = isListed(old, voters) && !(old == id && votes);
-    RegisteredBroker predecessor = image.brokers().get(old);
+    boolean oldIsListed = isListed(oldVoterId, voters) && !(oldVoterId == id && votes);
+    RegisteredBroker predecessor = image.brokers().get(oldVoterId);
     boolean oldWorks = predecessor != null && !predecessor.fenced() && votes(predecessor, voters);
 
     if (votes && !oldIsListed) {
@@ -78,25 +82,26 @@ final class VoterHealing {
       effects.add(
           new ControllerEffect.Inform(
               "Node %s is a voter now%s"
-                  .formatted(id, old == id ? "" : ", in place of node " + old)));
+                  .formatted(id, oldVoterId == id ? "" : ", in place of node " + oldVoterId)));
     } else if (votes) {
       // A lost successor leaves again, because the others may be no majority without the old voter.
-      return Optional.of(new VoterChange.Remove(node.lost() ? id : old));
-    } else if (oldWorks && image.nodes().of(old).stays()) {
+      return Optional.of(new VoterChange.Remove(node.lost() ? id : oldVoterId));
+    } else if (oldWorks && image.nodes().of(oldVoterId).stays()) {
       changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
     } else if (!node.stays()) {
       // An old voter that is back with a new directory is still listed, and so is no candidate.
-      successorOf(old, voters, image)
+      successorOf(oldVoterId, voters, image)
           .or(() -> Optional.ofNullable(predecessor).filter(it -> mayTakeVote(it, image)))
           .ifPresent(
               other -> {
                 changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
-                changes.changeNode(other.id(), it -> it.takingVoteOf(old));
+                changes.changeNode(other.id(), it -> it.takingVoteOf(oldVoterId));
               });
     } else if (successor.eligible()) {
-      // A voter that does not work leaves first: with it, a larger quorum needs one more vote.
+      // Remove a dead voter before adding its successor, because the larger quorum would need one
+      // more vote for a majority.
       if (isListed(id, voters) || oldIsListed && !oldWorks) {
-        return Optional.of(new VoterChange.Remove(isListed(id, voters) ? id : old));
+        return Optional.of(new VoterChange.Remove(isListed(id, voters) ? id : oldVoterId));
       }
       return Optional.of(
           new VoterChange.Add(new Voter(id, successor.directoryId(), successor.address())));
@@ -131,14 +136,17 @@ final class VoterHealing {
         .ifPresent(late -> changes.changeNode(late.id(), it -> it.takingVoteOf(late.id())));
   }
 
-  /** Begins only when there are nodes for all three: two voters fail more often than one. */
+  /**
+   * Adds a voter to a quorum of fewer than three. This begins only when there are nodes for all
+   * three, because a quorum of two stops when either voter fails.
+   */
   private static Optional<VoterChange> grow(
       List<Voter> voters, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
     MetadataImage image = changes.image();
     if (voters.isEmpty()
         || voters.size() >= ReplicaCount.SAFE
         || isReducedOnPurpose(voters, image)
-        || voters.size() + withRoom(voters, image).count() < ReplicaCount.SAFE) {
+        || voters.size() + candidatesWithDiskSpace(voters, image).count() < ReplicaCount.SAFE) {
       return Optional.empty();
     }
     RegisteredBroker next = successorOf(NOBODY, voters, image).orElseThrow();
@@ -173,19 +181,20 @@ final class VoterHealing {
 
   /** Prefers the rack with the fewest other voters. */
   private static Optional<RegisteredBroker> successorOf(
-      int old, List<Voter> voters, MetadataImage image) {
+      int oldVoterId, List<Voter> voters, MetadataImage image) {
     List<String> racks =
         voters.stream()
-            .filter(it -> it.id() != old)
+            .filter(it -> it.id() != oldVoterId)
             .map(it -> image.brokers().get(it.id()))
             .filter(Objects::nonNull)
             .map(RegisteredBroker::rack)
             .toList();
-    return withRoom(voters, image)
+    return candidatesWithDiskSpace(voters, image)
         .min(Comparator.comparingInt(it -> Collections.frequency(racks, it.rack())));
   }
 
-  private static Stream<RegisteredBroker> withRoom(List<Voter> voters, MetadataImage image) {
+  private static Stream<RegisteredBroker> candidatesWithDiskSpace(
+      List<Voter> voters, MetadataImage image) {
     return candidates(voters, image)
         .filter(it -> image.nodes().of(it.id()).disk() != NodeState.Disk.FULL);
   }

@@ -7,8 +7,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The other voters in a new node's settings. One address may have passed to a stranger, and a
- * silent voter may belong to the right cluster.
+ * Helps a node with an empty data directory to join the right cluster, by collecting the cluster
+ * IDs that its configured voters report. One answer is not enough, because a voter's address may
+ * have been reused by a node of an unrelated cluster. A majority of the other configured voters
+ * must either belong to the cluster in question or be new themselves.
  */
 final class ClusterIdMajorityCheck {
   private final List<String> addresses;
@@ -24,7 +26,9 @@ final class ClusterIdMajorityCheck {
     }
   }
 
-  /** Whether most of them are in the peer's cluster, or are new, too. */
+  /**
+   * Returns whether most of the other configured voters are in the peer's cluster or in none yet.
+   */
   boolean vouchFor(NodeIdentity peer) {
     long agreeing =
         heard.values().stream()

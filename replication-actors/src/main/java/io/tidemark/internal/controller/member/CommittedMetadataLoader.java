@@ -9,10 +9,11 @@ import io.tidemark.internal.quorum.QuorumCore;
 import java.nio.ByteBuffer;
 
 /**
- * Applies committed records to the node's image, with one read of the member's log at a time.
+ * Keeps a node's in-memory {@link MetadataImage} up to date by applying the records of the metadata
+ * log as they are committed. At most one read of the log is in progress at a time.
  *
- * <p>Invariant: the image never goes back. It may be ahead of the log, which may have been
- * recovered again, or may hang while records come from the leader.
+ * <p>Invariant: the image never goes back to an earlier offset. It can be ahead of the local log,
+ * because records come directly from the quorum's leader while the local disk hangs or has failed.
  */
 final class CommittedMetadataLoader {
   private static final int READ_BYTES = 1 << 20;

@@ -13,7 +13,9 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * The surroundings of a {@code ControllerReplicaCore}: clock, disk and notices. No method blocks.
+ * Gives {@code ControllerReplicaCore} access to the clock, the metadata log on disk and the rest of
+ * the node. The controller and its Raft quorum perform no I/O themselves, so that either an actor
+ * or the deterministic simulator can run them by implementing this interface. No method blocks.
  */
 public interface ControllerPort {
 

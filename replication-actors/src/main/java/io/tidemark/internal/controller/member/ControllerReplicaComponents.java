@@ -6,7 +6,11 @@ import io.tidemark.internal.quorum.StaleDirectoryCheck;
 import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.replica.PendingRequests;
 
-/** The cores that a {@code ControllerReplicaCore} connects, and its surroundings. */
+/**
+ * The dependencies of a {@code ControllerReplicaCore}: the Raft and controller logic that it
+ * connects, and its interfaces to disk and network. The production actor and the simulator each
+ * assemble their own.
+ */
 public record ControllerReplicaComponents(
     QuorumMember member,
     QuorumCore quorum,

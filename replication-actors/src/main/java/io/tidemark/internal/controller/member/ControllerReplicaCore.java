@@ -30,16 +30,25 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A node's member of the controller quorum, and the controller while it leads. It routes requests
- * and records between the two, applies the committed metadata, and lets the active controller tick.
+ * Connects a node's Raft logic ({@link QuorumCore}) with its controller logic. On every node, it
+ * applies committed metadata records. When the node becomes the quorum's leader, it activates the
+ * controller, passes requests and timer ticks to it, and hands the resulting records to Raft for
+ * replication.
  *
- * <p>The simulator extends it to watch these steps, and to inject mistakes.
+ * <p>All I/O goes through {@link ControllerPort}. The simulator extends this class to observe its
+ * steps and to inject bugs.
+ *
+ * <p>Invariant: the controller becomes active only after all records of earlier leaders are
+ * applied.
  */
 public class ControllerReplicaCore {
   private static final long TICK_NANOS = 50_000_000;
   private static final long HEAL_NANOS = 250_000_000;
 
-  /** Well below the step that {@code BrokerSessions} takes for a pause. */
+  /**
+   * Must stay well below the gap between inputs that {@code BrokerSessions} treats as a pause of
+   * the controller.
+   */
   private static final long IDLE_TICK_NANOS = HEAL_NANOS / 2;
 
   private static final long IDLE_AFTER_NANOS = 3_000_000_000L;
@@ -49,23 +58,23 @@ public class ControllerReplicaCore {
   private final QuorumCore quorum;
   private final PendingRequests pending;
   private final ControllerPort port;
-  private final QuorumMessageFilter gate;
+  private final QuorumMessageFilter messageFilter;
   private final CommittedMetadataLoader metadata;
 
   /** Null unless this member leads the quorum. */
-  private QuorumEffect.BecameLeader led;
+  private QuorumEffect.BecameLeader currentLeadership;
 
-  /** Never, while the controller is not active. */
+  /** When the next tick is due; {@code Long.MAX_VALUE} while the controller is not active. */
   private long tickAt = Long.MAX_VALUE;
 
   private long healAt;
   private long busyUntil;
-  private StartupRestoreChanges orders;
+  private StartupRestoreChanges startupRestore;
 
   /**
    * @param applied the metadata that this process has applied before
    */
-  @SuppressWarnings("this-escape") // The gate only keeps the method, and calls it later.
+  @SuppressWarnings("this-escape") // The filter only keeps the method, and calls it later.
   public ControllerReplicaCore(ControllerReplicaComponents parts, MetadataImage applied) {
     this.parts = parts;
     this.me = parts.member();
@@ -73,12 +82,12 @@ public class ControllerReplicaCore {
     this.pending = parts.pending();
     this.port = parts.port();
     this.metadata = new CommittedMetadataLoader(quorum, port, applied);
-    this.gate = new QuorumMessageFilter(parts, metadata::image, this::give);
+    this.messageFilter = new QuorumMessageFilter(parts, metadata::image, this::give);
   }
 
-  /** The entrance for the requests of other members. */
+  /** Returns the filter through which all messages from other quorum members must pass. */
   public QuorumMessageFilter gate() {
-    return gate;
+    return messageFilter;
   }
 
   public boolean isActive() {
@@ -92,7 +101,8 @@ public class ControllerReplicaCore {
     try {
       refusal =
           isActive()
-              ? orders.refusalAtFirstStart(request, metadata.image(), quorum.voters(), port.now())
+              ? startupRestore.refusalAtFirstStart(
+                  request, metadata.image(), quorum.voters(), port.now())
               : null;
       isForBackups |= isActive() && TopicDeletion.of(request, metadata.image()) != null;
     } catch (RuntimeException e) {
@@ -128,21 +138,23 @@ public class ControllerReplicaCore {
   }
 
   private void addVoter(int id, Consumer<ControllerResponse> answer) {
-    RegisteredBroker it = metadata.image().brokers().get(id);
+    RegisteredBroker broker = metadata.image().brokers().get(id);
     if (metadata.image().nodes().of(id).mode() != NodeState.Mode.ACTIVE) {
       String reason = "broker %s cannot vote, because it is draining or has no storage";
       answer.accept(refuse(ErrorCode.INVALID_REQUEST, reason, id));
-    } else if (it == null) {
+    } else if (broker == null) {
       answer.accept(refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %s is not registered", id));
     } else {
       decide(NodeChanges.noteVote(id, false), noted -> {});
-      changeVoters(new VoterChange.Add(new Voter(id, it.directoryId(), it.address())), answer);
+      changeVoters(
+          new VoterChange.Add(new Voter(id, broker.directoryId(), broker.address())), answer);
     }
   }
 
   private void removeVoter(int id, Consumer<ControllerResponse> answer) {
     if (quorum.voters().stream().anyMatch(it -> it.id() == id)) {
-      // First in the log, so that each controller that sees the removal sees the note.
+      // Record the operator's intent before the removal, so that no later controller sees only the
+      // removal and adds a voter again automatically.
       decide(NodeChanges.noteVote(id, true), noted -> {});
     }
     changeVoters(new VoterChange.Remove(id), answer);
@@ -166,7 +178,7 @@ public class ControllerReplicaCore {
     }
     if (isActive() && now >= healAt) {
       healAt = now + HEAL_NANOS;
-      gate.greetAbsent(now);
+      messageFilter.greetAbsent(now);
       control(new ControllerInput.CheckLevel(quorum.voters()));
       if (quorum.isLeader()) {
         control(new ControllerInput.Heal(quorum.voters(), quorum.describe(now), me.lateVoters()));
@@ -184,14 +196,14 @@ public class ControllerReplicaCore {
   public void wasRead(ByteBuffer batches) {
     metadata.wasRead(batches);
     catchUp();
-    gate.update();
+    messageFilter.update();
   }
 
   public void give(QuorumInput input) {
 
     long now = port.now();
     performAll(quorum.on(input, now, port.random()));
-    gate.update();
+    messageFilter.update();
     port.wakeAt(Math.min(quorum.nextDeadline(now), tickAt));
   }
 
@@ -204,8 +216,9 @@ public class ControllerReplicaCore {
       replicate(replicate.effect());
     } else if (effect instanceof QuorumEffect.HighWatermarkMoved) {
       catchUp();
-    } else if (effect instanceof QuorumEffect.SnapshotLoaded it) {
-      port.report(false, "broker " + me.self() + " starts its metadata from a " + it.snapshot());
+    } else if (effect instanceof QuorumEffect.SnapshotLoaded loaded) {
+      port.report(
+          false, "broker " + me.self() + " starts its metadata from a " + loaded.snapshot());
       catchUp();
     } else if (effect instanceof QuorumEffect.RecordsRead read) {
       metadata.apply(read.batches(), read.endOffset());
@@ -217,7 +230,7 @@ public class ControllerReplicaCore {
       MetadataImage image = metadata.image();
       give(new QuorumInput.SnapshotMade(image.nextOffset(), MetadataSnapshotCodec.of(image)));
     } else if (effect instanceof QuorumEffect.BecameLeader leadership) {
-      led = leadership;
+      currentLeadership = leadership;
       activate();
     } else if (effect instanceof QuorumEffect.LostLeadership) {
       deactivate();
@@ -236,7 +249,7 @@ public class ControllerReplicaCore {
     } else if (effect instanceof QuorumEffect.AnswerHello answer) {
       pending.answer(answer.token(), answer.response());
     } else if (effect instanceof QuorumEffect.Message message) {
-      gate.send(message);
+      messageFilter.send(message);
     } else if (effect instanceof QuorumEffect.Fatal fatal) {
       port.stop(fatal.message());
     } else {
@@ -250,12 +263,12 @@ public class ControllerReplicaCore {
     } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
       port.answer(read);
     } else if (effect instanceof ReplicaEffect.Send send) {
-      gate.to(send.to(), address -> parts.network().ask(address, send));
+      messageFilter.to(send.to(), address -> parts.network().ask(address, send));
     } else if (effect instanceof ReplicaEffect.Answer answer) {
       pending.answer(answer.token(), answer.response());
-    } else if (effect instanceof ReplicaEffect.Report it) {
+    } else if (effect instanceof ReplicaEffect.Report report) {
       String where = "Controller quorum on broker " + me.self() + " in epoch " + quorum.epoch();
-      port.report(it.warning(), where + ": " + it.message());
+      port.report(report.warning(), where + ": " + report.message());
     } else {
       throw new IllegalArgumentException("unknown quorum effect " + effect);
     }
@@ -271,21 +284,27 @@ public class ControllerReplicaCore {
 
   /** A leader becomes active only after it has applied all records of earlier leaders. */
   private void activate() {
-    if (led == null || isActive() || metadata.image().nextOffset() != led.firstOffset()) {
+    if (currentLeadership == null
+        || isActive()
+        || metadata.image().nextOffset() != currentLeadership.firstOffset()) {
       return;
     }
     tickAt = port.now() + TICK_NANOS;
     healAt = port.now() + HEAL_NANOS;
-    orders = new StartupRestoreChanges(port.now());
+    startupRestore = new StartupRestoreChanges(port.now());
     port.wakeAt(tickAt);
-    port.report(false, "broker " + me.self() + " is the active controller in epoch " + led.epoch());
-    control(new ControllerInput.Activated(led.epoch(), metadata.image(), led.firstOffset()));
+    port.report(
+        false,
+        "broker " + me.self() + " is the active controller in epoch " + currentLeadership.epoch());
+    control(
+        new ControllerInput.Activated(
+            currentLeadership.epoch(), metadata.image(), currentLeadership.firstOffset()));
     port.runBackups(true);
     announce(me.self());
   }
 
   private void deactivate() {
-    led = null;
+    currentLeadership = null;
     if (isActive()) {
       tickAt = Long.MAX_VALUE;
       port.runBackups(false);
@@ -293,7 +312,10 @@ public class ControllerReplicaCore {
     }
   }
 
-  /** Until this node is active, it would reject its broker's requests. */
+  /**
+   * Tells the local broker where the controller is. This node announces itself only once it is
+   * active, because it would reject requests before that.
+   */
   private void announce(int leader) {
     if (isActive() || leader != me.self()) {
       port.controllerMoved(leader, leader == me.self() ? me.address() : quorum.addressOf(leader));
@@ -308,9 +330,9 @@ public class ControllerReplicaCore {
     if (effect instanceof ControllerEffect.Reply reply) {
       pending.answer(reply.token(), reply.response());
     } else if (effect instanceof ControllerEffect.Append append) {
-      if (led != null) {
+      if (currentLeadership != null) {
         ByteBuffer batch = MetadataBatchCodec.batchOf(append.records(), port.wallClockMs());
-        give(new QuorumInput.AppendRequested(led.epoch(), batch));
+        give(new QuorumInput.AppendRequested(currentLeadership.epoch(), batch));
       }
     } else if (effect instanceof ControllerEffect.AskLogEnd ask) {
       parts.network().askLogEnd(ask);

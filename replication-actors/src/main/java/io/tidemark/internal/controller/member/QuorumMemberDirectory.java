@@ -3,9 +3,16 @@ package io.tidemark.internal.controller.member;
 import io.tidemark.internal.quorum.ClusterIdentityCheck;
 import java.util.UUID;
 
-/** The storage directory of a quorum member. No method blocks. */
+/**
+ * Lets the controller quorum read and change the identity that is stored in this node's data
+ * directory, and report that the cluster rejects this identity. No method blocks.
+ *
+ * <p>The identity includes the quorum's generation, a number that rises whenever an operator
+ * rebuilds the quorum from one surviving node. It keeps the members of the old and the rebuilt
+ * quorum apart.
+ */
 public interface QuorumMemberDirectory {
-  /** The cluster of its data; null while it has none. */
+  /** The ID of the cluster to which the directory's data belongs; null for a new directory. */
   UUID clusterId();
 
   /** The generation of the quorum to which it belongs. */
@@ -28,7 +35,7 @@ public interface QuorumMemberDirectory {
   /** Stores that this directory never joins that generation, and reports it to the operator. */
   void refuse(long generation, String reason);
 
-  /** The cluster that the settings name will never accept this directory. */
+  /** Reports that the configured voters will never accept this directory. */
   void rejected(String reason);
 
   /**

@@ -15,7 +15,12 @@ import java.util.function.Supplier;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
-/** What a member of the quorum knows about its own cluster, as a {@link ClusterIdentityCheck}. */
+/**
+ * Builds the {@link NodeIdentity} that this node attaches to its quorum messages, and the {@link
+ * ClusterIdentityCheck} with which it rejects nodes of other clusters and nodes on cloned disks.
+ * Both depend on the metadata log, so they are rebuilt as the log advances. A node that has no
+ * cluster ID yet stays with the first cluster that it accepts.
+ */
 final class QuorumMemberIdentity {
   /** An idle controller commits every 2 s. The rest is for an election. */
   private static final long WORKS_NANOS = 10_000_000_000L;
@@ -26,10 +31,10 @@ final class QuorumMemberIdentity {
   private final ControllerReplicaComponents parts;
   private final Supplier<MetadataImage> image;
   private final List<Integer> voters;
-  private final ClusterIdMajorityCheck witnesses;
+  private final ClusterIdMajorityCheck majorityCheck;
 
   /** The cluster that a new node follows, before its metadata says so. */
-  private UUID chosen;
+  private UUID chosenClusterId;
 
   private long chooseAt = Long.MAX_VALUE;
 
@@ -44,7 +49,7 @@ final class QuorumMemberIdentity {
   QuorumMemberIdentity(ControllerReplicaComponents parts, Supplier<MetadataImage> image) {
     this.parts = parts;
     this.image = image;
-    this.witnesses = new ClusterIdMajorityCheck(parts.member());
+    this.majorityCheck = new ClusterIdMajorityCheck(parts.member());
     this.voters = NodeIdentity.hashesOf(parts.member().voterAddresses());
   }
 
@@ -61,7 +66,7 @@ final class QuorumMemberIdentity {
     parts.directory().identityChanged(check());
   }
 
-  /** It rises with each commit. */
+  /** Returns an offset that rises with each commit, and so shows whether the quorum still works. */
   long progress() {
     return knownOffset;
   }
@@ -84,7 +89,8 @@ final class QuorumMemberIdentity {
     QuorumMember me = parts.member();
     LogState log = parts.quorum().log();
     RestoreOrigin origin = image.get().backups().origin();
-    // The clients of the original must not move to a rehearsal.
+    // A restore drill does not present itself as the original cluster's successor, so that the
+    // original's clients do not switch to it.
     var source =
         origin.exists() && !origin.rehearsal()
             ? new NodeIdentity.Restored(origin.root(), origin.sinceMs())
@@ -115,18 +121,19 @@ final class QuorumMemberIdentity {
   private UUID cluster() {
     UUID stored = parts.directory().clusterId();
     UUID known = stored != null ? stored : image.get().clusterId();
-    return known != null ? known : chosen;
+    return known != null ? known : chosenClusterId;
   }
 
   /** A new node stays with the first cluster that it accepts. */
   Optional<IdentityCheck.Rejection> meet(NodeIdentity peer, boolean wasAsked) {
     if (cluster() == null) {
-      witnesses.heard(peer);
+      majorityCheck.heard(peer);
     }
-    var rejection = check(isUndecided() && witnesses.vouchFor(peer)).checkMember(peer, wasAsked);
+    var rejection =
+        check(isUndecided() && majorityCheck.vouchFor(peer)).checkMember(peer, wasAsked);
     if (cluster() == null && peer.cluster() != null) {
       chooseAt = Math.min(chooseAt, parts.port().now() + CHOICE_NANOS);
-      chosen = rejection.isEmpty() ? peer.cluster() : null;
+      chosenClusterId = rejection.isEmpty() ? peer.cluster() : null;
     }
     if (rejection.isEmpty()
         && !peer.address().equals(metAt.get(peer.id()))

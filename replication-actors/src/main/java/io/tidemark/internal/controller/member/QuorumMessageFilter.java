@@ -25,12 +25,18 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Stands between the quorum and the other members. It keeps out the messages of other clusters and
- * of outdated directories, and spreads the generation.
+ * Checks the messages of other nodes before they reach this node's Raft logic, which assumes that
+ * all members share one history. It rejects nodes of other clusters and nodes on cloned disks
+ * ({@link ClusterIdentityCheck}), as well as data directories that were rolled back ({@link
+ * StaleDirectoryCheck}).
+ *
+ * <p>It also handles the aftermath of a forced recovery, in which an operator rebuilds the quorum
+ * from one surviving node and thereby raises its generation number. A node that meets a higher
+ * generation joins it with a new directory ID, unless its own quorum still commits records.
  */
 public final class QuorumMessageFilter {
 
-  /** Another member that waits. It gets at most one answer. */
+  /** The sender of a request, with a callback for each outcome. At most one of them is called. */
   public record Sender<A>(
       NodeIdentity identity,
       Consumer<A> answer,
@@ -55,7 +61,7 @@ public final class QuorumMessageFilter {
   private long warnAt;
 
   /** The highest generation above its own that this member has met, and its progress then. */
-  private long rival;
+  private long rivalGeneration;
 
   private long progressAtRival;
 
@@ -93,11 +99,11 @@ public final class QuorumMessageFilter {
     pass(
         check.asked(sender.identity().generation(), request),
         sender,
-        it -> new QuorumInput.Asked(it, request));
+        token -> new QuorumInput.Asked(token, request));
   }
 
   public void askedToVote(VoteRequest request, Expectation expected, Sender<VoteResponse> sender) {
-    pass(check.expected(expected), sender, it -> new QuorumInput.VoteArrived(it, request));
+    pass(check.expected(expected), sender, token -> new QuorumInput.VoteArrived(token, request));
   }
 
   public void greeted(HelloRequest hello, Sender<HelloResponse> sender) {
@@ -112,7 +118,7 @@ public final class QuorumMessageFilter {
     pass(
         check.greeted(sender.identity().generation()),
         sender,
-        it -> new QuorumInput.HelloArrived(it, hello));
+        token -> new QuorumInput.HelloArrived(token, hello));
   }
 
   /** A message that needs no answer. */
@@ -136,7 +142,10 @@ public final class QuorumMessageFilter {
     }
   }
 
-  /** No member follows a leader with its own ID, so that controller cannot refuse it. */
+  /**
+   * Detects that the quorum's leader has this new node's broker ID. The controller cannot report
+   * that conflict, because a member never follows a leader with its own ID.
+   */
   private boolean leadsWithOwnId(HelloResponse other) {
     return parts.directory().clusterId() == null
         && other.id() == me.self()
@@ -153,8 +162,9 @@ public final class QuorumMessageFilter {
   }
 
   /**
-   * A stranger may only have the address of a stopped voter. So this node gives up only if its
-   * settings clearly mean the cluster that rejects it.
+   * Handles a peer's rejection of this node. The peer may be an unrelated node that has reused a
+   * stopped voter's address, so this node gives up only if at least half of its configured voters
+   * reject it.
    */
   public void rejected(NodeIdentity by, String reason) {
     warn("is rejected by the node at " + by.address() + ": " + reason);
@@ -170,7 +180,10 @@ public final class QuorumMessageFilter {
     }
   }
 
-  /** The settings of a grown cluster may name only its first node, which can lose its disk. */
+  /**
+   * Returns whether the rejecting nodes are a minority of the actual voters. The settings may list
+   * only the cluster's first node, which could have lost its disk and formed another cluster.
+   */
   private boolean canOutvoteRejecting() {
     List<String> recorded = parts.quorum().voters().stream().map(Voter::address).toList();
     boolean isAtHome = recorded.contains(me.address()) || recorded.containsAll(rejecting);
@@ -216,7 +229,8 @@ public final class QuorumMessageFilter {
   private void deliver(NodeIdentity from, QuorumInput input) {
     StaleDirectoryCheck.Verdict verdict = check.greeted(from.generation());
     if (verdict instanceof StaleDirectoryCheck.Accept) {
-      // A leader that has moved keeps this member from the time-out after which it would ask.
+      // Learn a moved leader's address here. Its announcements keep postponing the timeout after
+      // which this member would ask for the address.
       if (input instanceof QuorumInput.BeginArrived
           && !from.address().equals(parts.quorum().addressOf(from.id()))) {
         quorum.accept(new QuorumInput.Moved(from.id(), from.directory(), from.address()));
@@ -253,12 +267,13 @@ public final class QuorumMessageFilter {
   }
 
   /**
-   * A commit after a forced recovery proves that the majority was not lost. The directory remembers
-   * that, because each restart looks like a lost majority for a moment.
+   * Returns whether this node should abandon its quorum for a newer generation. A commit in its own
+   * quorum proves that the majority was never lost. That refusal is stored on disk, because each
+   * restart briefly looks like a lost majority.
    */
   private boolean yieldsTo(long generation) {
-    if (generation > rival) {
-      rival = generation;
+    if (generation > rivalGeneration) {
+      rivalGeneration = generation;
       progressAtRival = identity.progress();
     }
     if (identity.progress() > progressAtRival
@@ -282,7 +297,9 @@ public final class QuorumMessageFilter {
     if (effect instanceof QuorumEffect.SendVote vote) {
       check
           .expectationOf(vote.request().voterDirectory())
-          .ifPresent(it -> to(vote.to(), address -> network.askVote(address, vote.request(), it)));
+          .ifPresent(
+              expected ->
+                  to(vote.to(), address -> network.askVote(address, vote.request(), expected)));
     } else if (effect instanceof QuorumEffect.SendBegin begin) {
       to(begin.to(), address -> network.begin(address, begin.message()));
     } else if (effect instanceof QuorumEffect.SendEnd end) {
@@ -330,8 +347,9 @@ public final class QuorumMessageFilter {
   }
 
   /**
-   * A node with no or old metadata cannot tell such a copy from a survivor, and would carry its
-   * generation into the original cluster. Only the copy knows that it has left its address.
+   * Returns whether this node may be a clone on which a forced recovery was run. It must then
+   * contact nobody: a peer with outdated metadata would take it for a real survivor, and carry its
+   * generation into the original cluster.
    */
   private boolean mayBeRecoveredCopy() {
     return parts.directory().generation() > 0

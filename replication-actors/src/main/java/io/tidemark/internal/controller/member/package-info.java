@@ -1,6 +1,8 @@
 /**
- * A node's member of the controller quorum, as a pure core. It connects the Raft quorum with the
- * controller, applies committed metadata, and keeps out messages from other clusters and from
- * outdated storage directories. Start with {@code ControllerReplicaCore}.
+ * Connects a node's Raft logic (the package {@code quorum}) with its controller logic. It activates
+ * the controller while the node leads the quorum, applies committed metadata, and keeps out
+ * messages from other clusters and from outdated data directories. All I/O goes through {@code
+ * ControllerPort}, so the same code runs in the actor and in the simulator. Start with {@code
+ * ControllerReplicaCore}.
  */
 package io.tidemark.internal.controller.member;

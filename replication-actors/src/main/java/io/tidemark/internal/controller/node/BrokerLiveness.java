@@ -24,8 +24,13 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.NoOperation;
 import java.util.Set;
 
 /**
- * Fences and unfences brokers according to their heartbeats, and handles their controlled shutdown
- * (KIP-631, KIP-841).
+ * Decides on the active controller which brokers count as alive (KIP-631, KIP-841). A broker whose
+ * heartbeats stop is fenced, which removes it from all ISRs and moves its leaderships. It is
+ * unfenced when it returns with current metadata. A broker that announces a controlled shutdown
+ * hands over its leaderships first.
+ *
+ * <p>This class also confirms and revokes session leases. Such a lease is a node's time-limited
+ * assurance that no other node has taken over its entities.
  */
 public final class BrokerLiveness {
   private final BrokerSessions sessions;
@@ -105,7 +110,8 @@ public final class BrokerLiveness {
           "broker %s is fenced, or its lease is revoked; other nodes may do its work",
           broker.id());
     }
-    // After its hand-over, no heartbeat reports its progress. Its entities still need the lease.
+    // A broker that is shutting down no longer reports its metadata offset, but its entities still
+    // need the lease.
     if (!broker.shuttingDown() && sessions.isStale(broker.id(), nowNanos)) {
       return refuse(
           ErrorCode.STALE_BROKER_EPOCH,
@@ -118,8 +124,9 @@ public final class BrokerLiveness {
   }
 
   /**
-   * The sender's reason must still hold. So a broker that has returned keeps its lease, and of two
-   * brokers that each want the other one to end, one stays.
+   * Revokes a broker's lease so that another node can take over its entities. The request is
+   * refused if either node's status has changed since the sender's metadata. A broker that has
+   * returned thus keeps its lease, and two brokers cannot both revoke each other's.
    */
   public ControllerResponse revoke(RevokeLease request, MetadataBatchBuilder changes) {
     RegisteredBroker broker = changes.image().brokers().get(request.brokerId());

@@ -19,14 +19,17 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * Registers incarnations of brokers (KIP-631). A new incarnation never leads in an old epoch. If it
- * may have lost acknowledged records, it is removed from ISR and ELR (KIP-966). The registration
- * and these changes are in one batch.
+ * Registers and unregisters brokers on the active controller (KIP-631). Each start of a broker's
+ * process is a new incarnation, which must register and gets a new broker epoch.
+ *
+ * <p>A restarted broker may have lost records, so it never continues to lead in an old leader
+ * epoch. If it may have lost acknowledged records, it also stops being an eligible leader replica
+ * (KIP-966). These changes are in the same atomic batch as the registration.
  */
 public final class BrokerRegistration {
   public static final int MAX_BROKERS = 1_000;
 
-  /** Clients get it as it is. */
+  /** Validated here, because the address is passed on to Kafka clients unchanged. */
   private static final Pattern KAFKA_ADDRESS = Pattern.compile("(\\S{1,255}:\\d{1,5})?");
 
   private static final Pattern VERSION = Pattern.compile("\\p{Graph}{0,100}");
@@ -131,8 +134,9 @@ public final class BrokerRegistration {
   }
 
   /**
-   * Waits for the end of the broker's session, because other nodes take an unknown broker for one
-   * without a lease. An unknown ID succeeds, because the request may be a retry.
+   * Unregisters a broker. This is refused until its session has expired, because other nodes assume
+   * that an unregistered broker holds no lease. An unknown ID succeeds, because the request may be
+   * a retry.
    */
   public ControllerResponse unregister(int id, MetadataBatchBuilder changes, long nowNanos) {
     RegisteredBroker known = changes.image().brokers().get(id);

@@ -9,14 +9,21 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * The time of each broker's last heartbeat. It is not in the log: a new controller gives all
- * brokers a full session. Has at most one entry per registered broker.
+ * Tracks each broker's last heartbeat on the active controller, to find the brokers whose sessions
+ * have timed out. This state is only in memory, so a new controller gives every broker a full
+ * session.
  *
- * <p>Sessions stand still while the controller is paused, because it reads no heartbeats then. So a
- * session can only last longer than its timeout, which leases rely on.
+ * <p>Time during which the controller itself was paused, for example by garbage collection, is not
+ * counted, because it could not read heartbeats then.
+ *
+ * <p>Invariant: a session may last longer than its timeout, but never expires earlier. Nodes rely
+ * on this when they use the session as a lease for running entities.
  */
 public final class BrokerSessions {
-  /** A controller that runs has a tick well within this time. */
+  /**
+   * A longer gap between two inputs means that the controller was paused, because its ticks are
+   * more frequent.
+   */
   private static final long MAX_STEP_NANOS = 200_000_000;
 
   private final long timeoutNanos;

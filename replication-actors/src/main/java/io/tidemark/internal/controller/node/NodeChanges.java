@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * Changes the mode of a node, and notes how full its disk is. {@code SelfHealing} does the rest.
+ * Records a node's administrative state in the metadata: whether an operator is draining it
+ * (emptying it before removal), whether it was deliberately removed as a voter, and how full its
+ * disk is. {@code SelfHealing} later moves replicas and changes voters according to this state.
  */
 public final class NodeChanges {
   private NodeChanges() {}

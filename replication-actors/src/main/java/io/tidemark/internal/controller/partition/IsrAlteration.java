@@ -20,7 +20,12 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Accepts or rejects a leader's proposal for a new ISR (KIP-497, KIP-903, KIP-966). */
+/**
+ * Handles AlterPartition on the active controller, with which a partition's leader proposes a new
+ * set of in-sync replicas (KIP-497, KIP-903, KIP-966). A proposal is rejected if its epochs are
+ * outdated, or if it includes a follower that has since been fenced or restarted. Otherwise a
+ * replica that lacks committed records could later be elected.
+ */
 public final class IsrAlteration {
   private IsrAlteration() {}
 

@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Periodically moves leaderships back to the preferred leaders. The creation of topics distributes
- * these evenly, but fail-overs and restarts concentrate leaderships on few brokers.
+ * Periodically moves each partition's leadership back to its preferred leader, the first replica in
+ * its assignment. Preferred leaders are spread evenly, but failovers and restarts concentrate the
+ * actual leaderships on a few brokers. It runs on the active controller.
  *
  * <p>A partition that was created while its preferred leader was starting does not wait for the
  * interval. It moves a second after that broker is in sync.

@@ -20,8 +20,8 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Takes single replicas offline while their brokers keep running, and online again (KIP-112,
- * KIP-858).
+ * Lets the controller take individual replicas out of service when their broker reports a storage
+ * problem but keeps running, and bring them back afterwards (KIP-112, KIP-858).
  *
  * <p>An offline replica is treated as if its broker was fenced. If it was the leader, its epoch
  * ends and it may never lead that epoch again, because followers may have records that its log has
@@ -62,7 +62,10 @@ public final class OfflineReplicas {
     return new Done(ErrorCode.NONE);
   }
 
-  /** The controller decides who can be spared, because several brokers may ask at the same time. */
+  /**
+   * Takes a degraded broker's leader replicas offline where another in-sync replica can take over.
+   * The controller decides this, because several brokers of one partition may ask at the same time.
+   */
   public static ControllerResponse stepAside(StepAside request, MetadataBatchBuilder changes) {
     if (!isCurrent(request.brokerId(), request.brokerEpoch(), changes.image())) {
       return stale(request.brokerId(), request.brokerEpoch());

@@ -17,7 +17,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 
-/** Starts, replaces and cancels reassignments of a partition to other replicas (KIP-455). */
+/**
+ * Handles an operator's requests to start, replace or cancel the reassignment of a partition to
+ * other brokers (KIP-455). The partition is then pinned, which means that automatic balancing does
+ * not undo the operator's choice.
+ */
 public final class PartitionReassignment {
   private PartitionReassignment() {}
 

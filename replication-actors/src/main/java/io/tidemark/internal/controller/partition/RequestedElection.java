@@ -11,7 +11,11 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.Done;
 import java.util.List;
 
-/** An election that an operator requests (KIP-460). */
+/**
+ * Handles an operator's request to elect a partition's leader (KIP-460). A preferred election moves
+ * the leadership to the first assigned replica. An unclean election gives a leaderless partition a
+ * leader that may lack committed records.
+ */
 public final class RequestedElection {
   private RequestedElection() {}
 

@@ -23,12 +23,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Elects a leader for partitions without one, if the topic or an operator allows it. It selects the
- * live replica with the most complete log: the highest last epoch, then the highest end offset
- * (KIP-966).
+ * Runs unclean leader elections on the active controller, for partitions in which no live replica
+ * is known to have all committed records. This needs the permission of the topic's settings or of
+ * an operator. To lose as little as possible, it elects the replica with the highest last epoch,
+ * and then the highest end offset (KIP-966).
  *
- * <p>It asks all live replicas. It decides when all have answered, or after a timeout with the
- * answers that it has. This state is not in the log; another controller asks again.
+ * <p>It asks the live replicas where their logs end, and decides when all replicas have answered or
+ * a timeout expires. The answers are only kept in memory, so a new controller asks again.
  */
 public final class UncleanElections {
   static final long ASK_AGAIN_NANOS = 200_000_000;
@@ -46,11 +47,12 @@ public final class UncleanElections {
   private final Set<PartitionId> leaderless = new LinkedHashSet<>();
 
   /**
-   * Those of them that may have a candidate. The others cost nothing until the metadata changes.
+   * The leaderless partitions that may have a candidate. The others are skipped until the metadata
+   * changes.
    */
   private final Set<PartitionId> undecided = new LinkedHashSet<>();
 
-  /** The metadata whose brokers and topics decided that; null after a request. */
+  /** The metadata from which {@link #undecided} was computed; null to compute it again. */
   private MetadataImage seen;
 
   private final Map<PartitionId, Poll> polls = new HashMap<>();
@@ -61,7 +63,10 @@ public final class UncleanElections {
   private static final class Poll {
     private final long decideAt;
 
-    /** The partition's at the start. Logs may have changed since a poll in an earlier epoch. */
+    /**
+     * The partition's leader epoch when the poll began. Answers from earlier epochs are ignored,
+     * because the logs may have changed since.
+     */
     private final int leaderEpoch;
 
     private long askAt;
@@ -188,7 +193,9 @@ public final class UncleanElections {
   }
 
   /**
-   * An empty log counts only on a survivor that has kept up. Any other may have lost the records.
+   * Returns whether some replica has reported a log from before the forced quorum recovery. An
+   * empty log is trusted only on the recovery's surviving node, if that had kept up. On any other
+   * node, the disk may have been replaced.
    */
   private static boolean hasOldLog(Poll poll, PartitionState state, MetadataImage image) {
     return poll.ends.containsKey(image.nodes().survivor()) && !state.recovering()

@@ -23,8 +23,12 @@ import java.util.stream.Stream;
 import org.pcollections.HashTreePSet;
 
 /**
- * How many replicas each node has after the running and the planned moves. Pinned partitions do not
- * count: an operator's choice makes no other partition move.
+ * Counts the replicas that each node will have after all running and planned reassignments, and
+ * uses these counts to choose destinations for {@code ReassignmentPlanner}. The choice also
+ * considers racks, disk space, and which nodes run a topic's state machine type.
+ *
+ * <p>Partitions that an operator has assigned by hand (pinned partitions) are not counted, so that
+ * a manual assignment causes no other partition to move.
  */
 public final class NodeReplicaCounts {
   private record OfTopic(UUID topicId, int node) {}
@@ -40,10 +44,11 @@ public final class NodeReplicaCounts {
   private final Set<PartitionId> moved = new HashSet<>();
 
   /** The nodes with offline replicas. Their disks may not work. */
-  private final Set<Integer> sick = new HashSet<>();
+  private final Set<Integer> degradedNodes = new HashSet<>();
 
   /**
-   * Those of {@link #nodes} that run a type, by its topic. Only for types that some of them lack.
+   * By topic ID, the nodes that run the topic's state machine type. Types that run on all nodes or
+   * on none have no entry.
    */
   private final Map<UUID, List<Integer>> hosts = new LinkedHashMap<>();
 
@@ -70,7 +75,7 @@ public final class NodeReplicaCounts {
         .forEach(
             (id, state) -> {
               add(id, state, ReplicaAssignment.of(state).target(), 1);
-              sick.addAll(state.offline());
+              degradedNodes.addAll(state.offline());
             });
   }
 
@@ -102,7 +107,10 @@ public final class NodeReplicaCounts {
     return moved.contains(id);
   }
 
-  /** Only a partition that is whole and at rest moves without need. */
+  /**
+   * Returns whether a partition may move merely for balance: it is neither pinned nor moving, and
+   * all of its replicas are in sync.
+   */
   boolean isMovable(PartitionId id) {
     return isAtRest(id)
         && image.partition(id).isr().size() == image.partition(id).replicas().size();
@@ -138,8 +146,8 @@ public final class NodeReplicaCounts {
     return hasRacks;
   }
 
-  long racksOf(List<Integer> some) {
-    return some.stream().map(id -> image.brokers().get(id).rack()).distinct().count();
+  long racksOf(List<Integer> nodeIds) {
+    return nodeIds.stream().map(id -> image.brokers().get(id).rack()).distinct().count();
   }
 
   public static List<Integer> replaced(List<Integer> target, int from, int to) {
@@ -153,7 +161,7 @@ public final class NodeReplicaCounts {
     return nodes.stream()
         .filter(to -> mayTake(target, to))
         .min(
-            Comparator.<Integer, Boolean>comparing(sick::contains)
+            Comparator.<Integer, Boolean>comparing(degradedNodes::contains)
                 .thenComparingLong(to -> -racksOf(replaced(target, from, to)))
                 .thenComparingInt(this::of))
         .map(to -> replaced(target, from, to));
@@ -167,7 +175,7 @@ public final class NodeReplicaCounts {
       nodes.stream()
           .filter(to -> mayTake(target, to))
           .min(
-              Comparator.<Integer, Boolean>comparing(sick::contains)
+              Comparator.<Integer, Boolean>comparing(degradedNodes::contains)
                   .thenComparing(to -> !preferred.contains(to))
                   .thenComparingLong(
                       to -> -racksOf(Stream.concat(target.stream(), Stream.of(to)).toList()))
@@ -210,8 +218,8 @@ public final class NodeReplicaCounts {
         || hostsIn(id, target) >= hostsIn(id, ReplicaAssignment.of(image.partition(id)).target());
   }
 
-  private long hostsIn(PartitionId id, List<Integer> some) {
-    return some.stream().filter(hosts.get(id.topicId())::contains).count();
+  private long hostsIn(PartitionId id, List<Integer> nodeIds) {
+    return nodeIds.stream().filter(hosts.get(id.topicId())::contains).count();
   }
 
   private boolean mayTake(List<Integer> target, int node) {
@@ -222,7 +230,7 @@ public final class NodeReplicaCounts {
   boolean evensOut(List<Integer> target, int from, int to) {
     return of(from) - of(to) >= 2
         && nodes.contains(to)
-        && !sick.contains(to)
+        && !degradedNodes.contains(to)
         && mayTake(target, to)
         && (!hasRacks || racksOf(replaced(target, from, to)) >= racksOf(target));
   }
@@ -231,11 +239,14 @@ public final class NodeReplicaCounts {
    * A move from the fullest node to the emptiest, of the topic that is most uneven between them.
    */
   Optional<Move> mostUsefulMove() {
-    List<Integer> rising = nodes.stream().sorted(Comparator.comparingInt(this::of)).toList();
-    for (int i = rising.size() - 1; i > 0 && of(rising.get(i)) - of(rising.get(0)) >= 2; i--) {
-      int from = rising.get(i);
+    List<Integer> leastLoadedFirst =
+        nodes.stream().sorted(Comparator.comparingInt(this::of)).toList();
+    for (int i = leastLoadedFirst.size() - 1;
+        i > 0 && of(leastLoadedFirst.get(i)) - of(leastLoadedFirst.get(0)) >= 2;
+        i--) {
+      int from = leastLoadedFirst.get(i);
       List<PartitionId> movable = on(from).filter(this::isMovable).toList();
-      for (int to : rising.subList(0, i)) {
+      for (int to : leastLoadedFirst.subList(0, i)) {
         Optional<Move> move =
             movable.stream()
                 .filter(id -> evensOut(image.partition(id).replicas(), from, to))

@@ -15,8 +15,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Evens out the preferred leaders by reordering replicas, which copies no data. The busiest node
- * may share no partition with the idlest. So a leadership can pass along a chain of nodes.
+ * Plans how to give all nodes about the same number of preferred leaderships. A partition's
+ * preferred leader is its first replica, so reordering the replicas is enough, and no data is
+ * copied. If the busiest node A shares no partition with an underused node C, the planner finds a
+ * chain: A hands one partition to B, and B hands another to C.
  */
 final class PreferredLeaderPlanner {
   /** This node hands the partition to the next one in a chain. */

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The result of the {@code ReassignmentPlanner}.
+ * The partition reassignments that {@code ReassignmentPlanner} proposes to repair or balance the
+ * cluster, and the reasons why others must wait. The controller starts the moves, and operators see
+ * the reasons in the cluster's status.
  *
  * @param moves those that may start now, the most urgent first
  * @param running how many partitions are moving, also at an operator's request

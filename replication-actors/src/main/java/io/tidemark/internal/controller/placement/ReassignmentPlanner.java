@@ -20,13 +20,18 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Chooses the next moves of replicas from the metadata alone. So a new controller continues, and
- * every node can show the plan. The order is: lost and draining nodes, missing replicas, machines
- * that no replica runs, full disks, racks, the numbers of replicas, the numbers of leaders.
+ * Plans the automatic partition reassignments that repair and balance the cluster. The plan depends
+ * only on the metadata, so a new controller continues where the last one stopped, and every node
+ * can display it.
  *
- * <p>Invariants: only a drain lowers the number of replicas, and no replica that is in sync is
- * removed before all target replicas are. Pinned partitions move only away from lost and draining
- * nodes, or to a node that runs their machines.
+ * <p>In order of priority, it moves replicas off nodes that have been down for too long or are
+ * being drained, adds missing replicas, and gives each state machine partition a replica on a node
+ * that has its code. It then relieves full disks, spreads replicas over racks, and evens out the
+ * numbers of replicas and leaders.
+ *
+ * <p>Invariants: only draining a node lowers the number of replicas, and no in-sync replica is
+ * removed before all target replicas are in sync. Partitions that an operator has assigned by hand
+ * are never moved merely for balance.
  */
 public final class ReassignmentPlanner {
   private final MetadataImage image;
@@ -34,7 +39,7 @@ public final class ReassignmentPlanner {
   private final List<Move> moves = new ArrayList<>();
   private final Map<Obstacle, Integer> waiting = new EnumMap<>(Obstacle.class);
   private final Set<Integer> shedding = new HashSet<>();
-  private final long down;
+  private final long downNodeCount;
   private int running;
 
   /** The running moves that can finish. Others do not use up the limit. */
@@ -43,7 +48,7 @@ public final class ReassignmentPlanner {
   private ReassignmentPlanner(MetadataImage image) {
     this.image = image;
     this.loads = new NodeReplicaCounts(image);
-    this.down = image.activeBrokers().stream().filter(it -> !it.eligible()).count();
+    this.downNodeCount = image.activeBrokers().stream().filter(it -> !it.eligible()).count();
   }
 
   public static ReassignmentPlan plan(MetadataImage image) {
@@ -63,7 +68,7 @@ public final class ReassignmentPlanner {
   private ReassignmentPlan plan() {
     List<PartitionId> lost = new ArrayList<>();
     List<PartitionId> others = new ArrayList<>();
-    List<PartitionId> small = new ArrayList<>();
+    List<PartitionId> lackingReplicas = new ArrayList<>();
     Map<List<Integer>, Boolean> wellPlaced = new HashMap<>();
     image
         .partitions()
@@ -71,7 +76,7 @@ public final class ReassignmentPlanner {
             (id, state) -> {
               if (state.replicas().size() < image.brokers().size()
                   && image.replicaCountOf(id).missingIn(state) > 0) {
-                small.add(id);
+                lackingReplicas.add(id);
               }
               if (!ReplicaAssignment.of(state).isInProgress()
                   && wellPlaced.computeIfAbsent(state.replicas(), this::isWellPlaced)) {
@@ -83,7 +88,7 @@ public final class ReassignmentPlanner {
             });
     lost.forEach(id -> replace(id, Purpose.HEAL));
     others.forEach(id -> replace(id, Purpose.DRAIN));
-    small.forEach(this::grow);
+    lackingReplicas.forEach(this::grow);
     loads.withoutHost().forEach(this::moveToHost);
     others.forEach(this::cancelIfUseless);
     loads.nodes().forEach(this::relieveIfFull);
@@ -96,8 +101,9 @@ public final class ReassignmentPlanner {
   }
 
   /**
-   * Such a partition moves only to grow, for a full disk or the balance. Nearly all are such, and
-   * the controller answers no fetch while it plans.
+   * Returns whether these replicas are in different racks, on nodes that are not leaving. Most
+   * partitions are, and skipping them keeps planning short. That matters because the controller
+   * answers no fetch while it plans.
    */
   private boolean isWellPlaced(List<Integer> replicas) {
     return replicas.stream().allMatch(it -> image.nodes().of(it).stays()) && !sharesRack(replicas);
@@ -114,14 +120,14 @@ public final class ReassignmentPlanner {
     running++;
     shedding.addAll(state.removing());
     if (state.leader() == PartitionState.NO_LEADER) {
-      await(Obstacle.NO_LEADER, 1);
+      countWaiting(Obstacle.NO_LEADER, 1);
     } else if (state.adding().stream().anyMatch(id -> isFull(id) && !state.isr().contains(id))) {
-      await(Obstacle.DISK_FULL, 1);
+      countWaiting(Obstacle.DISK_FULL, 1);
     } else if (target.stream()
         .allMatch(id -> image.brokers().get(id).eligible() && !state.offline().contains(id))) {
       progressing++;
     } else {
-      await(Obstacle.NODE_DOWN, 1);
+      countWaiting(Obstacle.NODE_DOWN, 1);
     }
   }
 
@@ -149,11 +155,13 @@ public final class ReassignmentPlanner {
       target = shrunk(id, before, leaving);
     }
     if (state.leader() == PartitionState.NO_LEADER) {
-      await(Obstacle.NO_LEADER, 1);
-    } else if (!isDrained && 2 * down >= image.activeBrokers().size()) {
-      await(Obstacle.MANY_DOWN, 1);
+      countWaiting(Obstacle.NO_LEADER, 1);
+    } else if (!isDrained && 2 * downNodeCount >= image.activeBrokers().size()) {
+      // An outage this large may be a network partition, and replacing all of its replicas could
+      // overload the remaining nodes.
+      countWaiting(Obstacle.MANY_DOWN, 1);
     } else if (target.equals(before)) {
-      await(before.containsAll(loads.nodes()) ? Obstacle.NO_NODE : Obstacle.NO_SPACE, 1);
+      countWaiting(before.containsAll(loads.nodes()) ? Obstacle.NO_NODE : Obstacle.NO_SPACE, 1);
     } else {
       start(id, target, purpose, obstacle());
     }
@@ -180,9 +188,9 @@ public final class ReassignmentPlanner {
     }
     List<Integer> target = loads.withMore(id, image.replicaCountOf(id).missingIn(state));
     if (state.leader() == PartitionState.NO_LEADER) {
-      await(Obstacle.NO_LEADER, 1);
+      countWaiting(Obstacle.NO_LEADER, 1);
     } else if (target.equals(state.replicas())) {
-      await(Obstacle.NO_SPACE, 1);
+      countWaiting(Obstacle.NO_SPACE, 1);
     } else {
       start(id, target, Purpose.GROW, obstacle());
     }
@@ -194,7 +202,7 @@ public final class ReassignmentPlanner {
           .withHost(id)
           .ifPresentOrElse(
               target -> start(id, target, Purpose.HOST, obstacle()),
-              () -> await(Obstacle.NO_SPACE, 1));
+              () -> countWaiting(Obstacle.NO_SPACE, 1));
     }
   }
 
@@ -242,15 +250,15 @@ public final class ReassignmentPlanner {
   }
 
   /**
-   * Sends one unfinished copy back, or to another node. If all went back at once, the disk would be
-   * free for the same moves again.
+   * Cancels or redirects one unfinished move to a node whose disk is full. Cancelling all of them
+   * at once would free so much space that the same moves would be planned again.
    */
   private boolean withdrawMoveTo(int node) {
     for (PartitionId id : image.partitionsOn(node)) {
       PartitionState state = image.partition(id);
-      boolean isOperators =
+      boolean isManualMove =
           state.pinned() && state.removing().stream().allMatch(it -> image.nodes().of(it).stays());
-      if (!isUnfinishedCopy(state, node) || isOperators || loads.isMoved(id)) {
+      if (!isUnfinishedCopy(state, node) || isManualMove || loads.isMoved(id)) {
         continue;
       }
       List<Integer> before = ReplicaAssignment.of(state).target();
@@ -295,7 +303,7 @@ public final class ReassignmentPlanner {
         next = loads.mostUsefulMove()) {
       Obstacle obstacle = balanceObstacle();
       if (obstacle != null) {
-        await(obstacle, loads.surplus());
+        countWaiting(obstacle, loads.surplus());
         return;
       }
       start(next.get().partition(), next.get().target(), Purpose.REPLICAS, null);
@@ -314,13 +322,16 @@ public final class ReassignmentPlanner {
     return progressing + moves.size() >= ReassignmentPlan.MAX_MOVES ? Obstacle.LIMIT : null;
   }
 
-  /** A node that returns would undo the balance. */
+  /**
+   * Returns why balancing must wait, or null. It waits while a node is temporarily down, because
+   * the moves would have to be undone when that node returns.
+   */
   private Obstacle balanceObstacle() {
-    boolean isAnyAway =
-        down > 0
+    boolean isAnyTemporarilyDown =
+        downNodeCount > 0
             && image.activeBrokers().stream()
                 .anyMatch(it -> !it.eligible() && !image.nodes().of(it.id()).lost());
-    return isAnyAway ? Obstacle.NODE_DOWN : obstacle();
+    return isAnyTemporarilyDown ? Obstacle.NODE_DOWN : obstacle();
   }
 
   private void start(PartitionId id, List<Integer> target, Purpose purpose, Obstacle obstacle) {
@@ -328,11 +339,11 @@ public final class ReassignmentPlanner {
       moves.add(new Move(id, target, purpose));
       loads.moved(id, target);
     } else {
-      await(obstacle, 1);
+      countWaiting(obstacle, 1);
     }
   }
 
-  private void await(Obstacle obstacle, int count) {
+  private void countWaiting(Obstacle obstacle, int count) {
     waiting.merge(obstacle, count, Integer::sum);
   }
 }

@@ -36,7 +36,15 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 
-/** The changes of the metadata for backups and restores. Each one is safe to repeat. */
+/**
+ * Builds the metadata changes with which the active controller records the status of backups and
+ * advances a restore. Keeping this state in the metadata log lets a new controller continue after a
+ * failover, and each change is safe to repeat.
+ *
+ * <p>The restore of a whole cluster first blocks writes ({@link #seal}) and confirms that the
+ * cluster is empty ({@link #checked}). It then creates the backup's topics without leaders ({@link
+ * #create}), and elects leaders once the replicas have downloaded their records ({@link #open}).
+ */
 public final class BackupChanges {
 
   /** A batch ends after this many records, or after the topic that has exceeded them. */
@@ -64,8 +72,8 @@ public final class BackupChanges {
   }
 
   /**
-   * Succeeds if the leaders that a cut has asked were the only ones. The committed record proves
-   * that no other controller has elected others.
+   * Confirms that no leader, topic or setting has changed while a backup manifest was captured.
+   * Committing a record also proves that no newer controller has elected other leaders.
    */
   public static MetadataDecision confirmCut(MetadataImage asked, long backupId) {
     return changes -> {
@@ -76,7 +84,9 @@ public final class BackupChanges {
               && asked.settings().equals(now.settings())
               && asked.partitions().keySet().stream()
                   .allMatch(
-                      it -> asked.partition(it).leaderEpoch() == now.partition(it).leaderEpoch());
+                      partition ->
+                          asked.partition(partition).leaderEpoch()
+                              == now.partition(partition).leaderEpoch());
       return isSame ? writer(it -> it.advancedTo(backupId)).decide(changes) : CHANGED;
     };
   }
@@ -103,13 +113,13 @@ public final class BackupChanges {
 
   /** Begins the restore of a whole cluster. */
   public static MetadataDecision seal(
-      BackupManifest cut, RestoreState restore, RestoreOrigin origin) {
+      BackupManifest manifest, RestoreState restore, RestoreOrigin origin) {
     return changes -> {
       ControllerResponse refusal = refuseRestore(changes.image());
       refusal =
           refusal != null
               ? refusal
-              : FeatureLevelChanges.adopt(cut.metadata().versions().level(), changes);
+              : FeatureLevelChanges.adopt(manifest.metadata().versions().level(), changes);
       if (refusal != null) {
         return refusal;
       }
@@ -124,7 +134,7 @@ public final class BackupChanges {
   }
 
   /** Ends the check of a sealed cluster: the restore goes on, or never began. */
-  public static MetadataDecision checked(BackupManifest cut, boolean isEmpty) {
+  public static MetadataDecision checked(BackupManifest manifest, boolean isEmpty) {
     return changes -> {
       RestoreState restore = changes.image().backups().restore();
       if (restore.phase() != Phase.CHECKING) {
@@ -134,7 +144,8 @@ public final class BackupChanges {
         changes.add(new MetadataRecord.OriginChanged(RestoreOrigin.NONE));
         return enter(restore, Phase.NONE, changes);
       }
-      long firstId = leap(cut, changes).producerIdAfter(cut.metadata().nextProducerId());
+      long firstId =
+          epochBaseOf(manifest, changes).producerIdAfter(manifest.metadata().nextProducerId());
       changes.add(new MetadataRecord.ProducerIdsGiven(firstId));
       changes.add(new MetadataRecord.RestoreChanged(restore.in(Phase.CREATING, firstId)));
       return DONE;
@@ -147,20 +158,21 @@ public final class BackupChanges {
    *
    * @param voters the topics wait for as many brokers, if they need them
    */
-  public static MetadataDecision create(BackupManifest cut, int voters) {
+  public static MetadataDecision create(BackupManifest manifest, int voters) {
     return changes -> {
       if (changes.image().backups().restore().phase() != Phase.CREATING) {
         return DONE;
       }
-      addSettings(cut.metadata(), changes);
-      for (TopicImage topic : cut.topics()) {
+      addSettings(manifest.metadata(), changes);
+      for (TopicImage topic : manifest.topics()) {
         MetadataImage image = changes.image();
         if (changes.records().size() >= BATCH_RECORDS) {
           return DONE;
         }
         if (!image.topicsById().containsKey(topic.id())
             && !image.deletedTopics().contains(topic.id())) {
-          ControllerResponse refusal = add(cut, topic, topic.name(), topic.id(), voters, changes);
+          ControllerResponse refusal =
+              add(manifest, topic, topic.name(), topic.id(), voters, changes);
           if (refusal != null) {
             return changes.isEmpty() ? refusal : DONE;
           }
@@ -172,7 +184,10 @@ public final class BackupChanges {
     };
   }
 
-  /** The settings of single brokers stay behind, because the brokers are others. */
+  /**
+   * Restores settings, ACLs and state machine declarations. Settings for individual brokers are
+   * skipped, because the new cluster has different brokers.
+   */
   private static void addSettings(MetadataImage source, MetadataBatchBuilder changes) {
     List<MetadataRecord> records = new ArrayList<>();
     MetadataImage image = changes.image();
@@ -194,10 +209,10 @@ public final class BackupChanges {
     source
         .hostings()
         .forEach(
-            (topic, it) -> {
+            (topic, hosts) -> {
               // Without hosts, so that the nodes declare their types again for the restored topics.
               StateMachineHosts restored =
-                  new StateMachineHosts(it.removals(), it.newest(), List.of());
+                  new StateMachineHosts(hosts.removals(), hosts.newest(), List.of());
               if (!restored.equals(image.hosting(topic))) {
                 records.add(new MetadataRecord.HostingChanged(topic, restored));
               }
@@ -207,10 +222,10 @@ public final class BackupChanges {
 
   /** Begins the restore of one topic under a new name. */
   public static MetadataDecision copy(
-      BackupManifest cut, RestoreState restore, UUID newId, int voters) {
+      BackupManifest manifest, RestoreState restore, UUID newId, int voters) {
     return changes -> {
       MetadataImage image = changes.image();
-      TopicImage topic = cut.metadata().topicsByName().get(restore.copy().topic());
+      TopicImage topic = manifest.metadata().topicsByName().get(restore.copy().topic());
       String name = restore.copy().newName();
       if (image.backups().isClosed()) {
         return refuse(
@@ -232,21 +247,23 @@ public final class BackupChanges {
         return refuse(ErrorCode.INVALID_REQUEST, "topic '%s' was deleted during its restore", name);
       }
       ControllerResponse refusal = NewPartitions.refuseCount(name, 0, topic.partitions(), image);
-      refusal = refusal != null ? refusal : add(cut, topic, name, newId, voters, changes);
+      refusal = refusal != null ? refusal : add(manifest, topic, name, newId, voters, changes);
       return refusal != null ? refusal : enter(restore, Phase.FILLING, changes);
     };
   }
 
   /** Adds a topic without leaders, and returns null; or refuses it. */
   private static ControllerResponse add(
-      BackupManifest cut,
+      BackupManifest manifest,
       TopicImage topic,
       String name,
       UUID id,
       int voters,
       MetadataBatchBuilder changes) {
     List<PartitionState> states =
-        cut.metadata().partitionsOf(topic.name()).stream().map(cut.metadata()::partition).toList();
+        manifest.metadata().partitionsOf(topic.name()).stream()
+            .map(manifest.metadata()::partition)
+            .toList();
     int wanted =
         states.stream()
             .mapToInt(PartitionState::replicationFactor)
@@ -275,10 +292,10 @@ public final class BackupChanges {
         new MetadataRecord.TopicCreated(name, id, topic.configs(), topic.defaults(), replicas));
     changes.add(new MetadataRecord.TopicRestored(id, true));
     List<List<Integer>> placed = partitions.placement(id, changes.image());
-    RestoreEpochBase leap = leap(cut, changes);
+    RestoreEpochBase epochBase = epochBaseOf(manifest, changes);
     for (int i = 0; i < placed.size(); i++) {
-      int epoch = leap.epochAfter(states.get(i).leaderEpoch());
-      int partitionEpoch = leap.epochAfter(states.get(i).partitionEpoch());
+      int epoch = epochBase.epochAfter(states.get(i).leaderEpoch());
+      int partitionEpoch = epochBase.epochAfter(states.get(i).partitionEpoch());
       changes.add(
           new MetadataRecord.PartitionChanged(
               new PartitionId(id, i),
@@ -294,9 +311,10 @@ public final class BackupChanges {
     return null;
   }
 
-  private static RestoreEpochBase leap(BackupManifest cut, MetadataBatchBuilder changes) {
+  private static RestoreEpochBase epochBaseOf(
+      BackupManifest manifest, MetadataBatchBuilder changes) {
     return new RestoreEpochBase(
-        cut.backup().timeMs(), changes.image().backups().origin().sinceMs());
+        manifest.backup().timeMs(), changes.image().backups().origin().sinceMs());
   }
 
   /** The replicas that must be complete before their partition gets a leader. */
@@ -350,7 +368,10 @@ public final class BackupChanges {
     };
   }
 
-  /** Deletes the half copy of a topic, or closes a half restored cluster. */
+  /**
+   * Cancels a restore. A partly restored single topic is deleted, whereas a partly restored cluster
+   * stays closed to clients.
+   */
   public static MetadataDecision cancel() {
     return changes -> {
       BackupsImage before = changes.image().backups();

@@ -24,14 +24,21 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Makes one member the only voter, after most voters were lost. Its log becomes the history of the
- * cluster, including records that it did not know to be committed.
+ * Rewrites the metadata of one surviving node so that it becomes the controller quorum's only
+ * voter. An operator uses this as a last resort after a majority of the voters is permanently lost.
+ * The survivor's whole log becomes the cluster's history, including records that it did not know to
+ * be committed.
  *
- * <p>The lost voters may have decided more. So every number that fences something makes a leap, and
- * no replica counts as in sync: {@code UncleanElections} asks all of them for their logs.
+ * <p>The lost voters may have committed decisions that the survivor never saw. Epochs, metadata
+ * offsets and producer IDs therefore jump far ahead, so that none is used twice. The recorded
+ * in-sync replicas cannot be trusted either, so they are cleared, and {@code UncleanElections}
+ * chooses new leaders by comparing the replicas' logs.
  */
 public final class ForcedQuorumRecovery {
-  /** Above the elections that a survivor can have missed, and far below the limit of a leap. */
+  /**
+   * More than the elections that a survivor can have missed, but far less than the jump that {@link
+   * EpochLimits} treats as corruption.
+   */
   public static final int EPOCH_LEAP = PartitionState.EPOCH_LEAP;
 
   /** For the offsets, which are also the brokers' epochs, and for producer IDs. */
@@ -62,8 +69,9 @@ public final class ForcedQuorumRecovery {
   }
 
   /**
-   * The metadata of a copy as a cluster of its own, which has no backups yet. It is a rehearsal,
-   * because the original has the same timers, calls and jobs.
+   * Turns the metadata of a cloned cluster into that of an independent cluster without backups. It
+   * starts as a restore drill, with timers, external calls and jobs paused, because the original
+   * runs the same ones.
    */
   public static MetadataImage forked(MetadataImage image, UUID cluster) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(image);

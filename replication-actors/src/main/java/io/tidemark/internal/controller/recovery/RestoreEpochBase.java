@@ -3,8 +3,10 @@ package io.tidemark.internal.controller.recovery;
 import java.time.Instant;
 
 /**
- * Where the epochs and producer IDs of a restored cluster begin. They must be above those of the
- * lost cluster, and of each earlier restore. Nothing knows the latter, so they follow the clock.
+ * Computes the first epochs and producer IDs of a cluster that is restored from a backup. They must
+ * be higher than any that clients have seen, either in the lost cluster after the backup or in an
+ * earlier restore of the same backup. The backup cannot contain those values, so the new ones are
+ * derived from the wall clock, at a faster rate than a cluster uses them up.
  *
  * @param backupMs the time of the backup, in ms since the epoch
  * @param restoreMs the time of the restore
@@ -19,7 +21,10 @@ record RestoreEpochBase(long backupMs, long restoreMs) {
   private static final long FIRST_MS = Instant.parse("2026-01-01T00:00:00Z").toEpochMilli();
   private static final int PRODUCER_IDS_PER_SECOND = 1 << 12;
 
-  /** One for each second, which is more than a partition uses. */
+  /**
+   * Returns the first epoch after the restore. It allows for one election per second, which is more
+   * than a partition has.
+   */
   int epochAfter(int inBackup) {
     return Math.toIntExact(after(inBackup, 1));
   }

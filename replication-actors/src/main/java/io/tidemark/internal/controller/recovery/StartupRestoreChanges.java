@@ -18,11 +18,19 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Keeps a new cluster closed while a node has {@code tidemark.restore.from}. The order is in the
- * batch of that node's registration, so the node never sees the cluster open and empty.
+ * Makes the controller of a new cluster reject requests such as topic creation until the restore
+ * configured in {@code tidemark.restore.from} has completed. Otherwise, applications could start
+ * working on empty state.
+ *
+ * <p>A node sends these settings (a {@link RestoreOrder}) when it registers. They are recorded in
+ * the same atomic batch as the registration, so that node never sees the cluster as usable but
+ * empty.
  */
 public final class StartupRestoreChanges {
-  /** They would write data, or answer from the empty cluster. */
+  /**
+   * The requests that must wait for the restore, because they would write data or return results
+   * from the empty cluster.
+   */
   private static final Set<Class<?>> WAITING =
       Set.of(
           ControllerRequest.CreateTopic.class,

@@ -22,7 +22,9 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Partitions to add to a new or an existing topic.
+ * Validates and creates the partitions that the controller adds to a new or existing topic. It
+ * enforces the limits on partition counts, and chooses brokers for the replicas unless the request
+ * assigns them.
  *
  * @param assignment the replicas of each one; empty to choose them here
  */

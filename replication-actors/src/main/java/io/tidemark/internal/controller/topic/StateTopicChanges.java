@@ -22,11 +22,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Creates, configures and removes the topics of machines and entities, as their hosts declare. */
+/**
+ * Manages the topics that store replicated state machines and the entity journal, on the active
+ * controller. Users do not create these topics themselves. Instead, a node tells the controller
+ * when it starts a state machine type or the journal. This class then creates the topic with safe
+ * settings if necessary, and records that the node runs it. A state machine type can be removed
+ * only when no registered node runs it.
+ */
 public final class StateTopicChanges {
   private static final ControllerResponse DONE = new ControllerResponse.Done(ErrorCode.NONE);
 
-  /** Instead of the node's defaults, which could lose or block state. */
+  /** These replace the configured topic defaults, which could delete state or block its writes. */
   private static final Map<String, String> DEFAULTS =
       Map.of(
           TopicConfig.MIN_INSYNC_REPLICAS, "2",

@@ -14,7 +14,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 
-/** Keeps topic requests from harming the topics of machines and entities (M4). */
+/**
+ * Rejects ordinary topic administration requests that would damage the topics in which state
+ * machines and entities are stored. For example, adding partitions would map IDs to partitions that
+ * lack their state, and a retention limit would delete state. Only a few harmless settings may be
+ * changed (M4).
+ */
 public final class StateTopicGuard {
   /** These decide only when compaction runs, or make writes safer. */
   private static final Set<String> TUNABLE =
@@ -27,26 +32,31 @@ public final class StateTopicGuard {
 
   /** Null if the request may be decided. */
   public static ControllerResponse refusal(ControllerRequest request, MetadataImage image) {
-    if (request instanceof CreateTopic it && TopicName.hasStandbys(it.name())) {
+    if (request instanceof CreateTopic topicRequest && TopicName.hasStandbys(topicRequest.name())) {
       return refused(
-          ErrorCode.INVALID_TOPIC_EXCEPTION, it.name(), "only the nodes that run it create it");
+          ErrorCode.INVALID_TOPIC_EXCEPTION,
+          topicRequest.name(),
+          "only the nodes that run it create it");
     }
-    if (request instanceof ControllerRequest.DeleteTopic it && TopicName.hasStandbys(it.topic())) {
+    if (request instanceof ControllerRequest.DeleteTopic topicRequest
+        && TopicName.hasStandbys(topicRequest.topic())) {
       String remedy =
-          TopicName.isOfMachines(it.topic())
+          TopicName.isOfMachines(topicRequest.topic())
               ? "Use removeMachineType or 'tidemark remove-machine-type'"
               : "Purge single entities";
       return refused(
           ErrorCode.INVALID_TOPIC_EXCEPTION,
-          it.topic(),
+          topicRequest.topic(),
           "it cannot be deleted as a topic. " + remedy);
     }
-    if (request instanceof ControllerRequest.CreatePartitions it
-        && TopicName.hasStandbys(it.topic())) {
-      return refused(ErrorCode.INVALID_PARTITIONS, it.topic(), "its number of partitions is fixed");
+    if (request instanceof ControllerRequest.CreatePartitions topicRequest
+        && TopicName.hasStandbys(topicRequest.topic())) {
+      return refused(
+          ErrorCode.INVALID_PARTITIONS, topicRequest.topic(), "its number of partitions is fixed");
     }
-    return request instanceof AlterTopicConfigs it && TopicName.hasStandbys(it.topic())
-        ? refusalOfSettings(it, image)
+    return request instanceof AlterTopicConfigs topicRequest
+            && TopicName.hasStandbys(topicRequest.topic())
+        ? refusalOfSettings(topicRequest, image)
         : null;
   }
 
@@ -62,21 +72,21 @@ public final class StateTopicGuard {
       return refused(
           ErrorCode.INVALID_CONFIG, topic, "only these settings can be changed: " + allowed);
     }
-    int most =
+    int highestMinIsr =
         Math.max(
             2,
             image.partitionsOf(topic).stream()
-                .mapToInt(it -> image.partition(it).replicationFactor() - 1)
+                .mapToInt(partition -> image.partition(partition).replicationFactor() - 1)
                 .min()
                 .orElse(0));
     String asked = request.set().getOrDefault(TopicConfig.MIN_INSYNC_REPLICAS, "2");
-    return IntStream.rangeClosed(2, most).mapToObj(String::valueOf).anyMatch(asked::equals)
+    return IntStream.rangeClosed(2, highestMinIsr).mapToObj(String::valueOf).anyMatch(asked::equals)
         ? null
         : refused(
             ErrorCode.INVALID_CONFIG,
             topic,
             "it must survive the loss of a node: %s = %.20s; allowed: 2 to %s"
-                .formatted(TopicConfig.MIN_INSYNC_REPLICAS, asked, most));
+                .formatted(TopicConfig.MIN_INSYNC_REPLICAS, asked, highestMinIsr));
   }
 
   private static ControllerResponse refused(ErrorCode error, String topic, String rule) {

@@ -26,7 +26,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Deletes, extends and configures existing topics. A repeated request succeeds without a change.
+ * Handles the controller's requests to delete a topic, add partitions to it, and read or change its
+ * settings. Requests are idempotent, so clients can retry them after a timeout.
  */
 public final class TopicChanges {
   private static final Done DONE = new Done(ErrorCode.NONE);

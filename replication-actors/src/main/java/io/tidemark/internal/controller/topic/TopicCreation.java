@@ -19,7 +19,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Creates a topic with all of its partitions in one atomic batch. */
+/**
+ * Validates a request to create a topic on the active controller, and writes the topic and all of
+ * its partitions to the metadata log in one atomic batch. The requester chooses the topic's ID,
+ * which lets the controller tell a retry from a conflict with an existing topic.
+ */
 public final class TopicCreation {
 
   /** Settings that the coordinators depend on, independent of defaults for other topics. */
@@ -48,11 +52,11 @@ public final class TopicCreation {
     CreateTopic topic =
         new CreateTopic(request.topicId(), request.name(), request.partitions(), 0, INTERNAL_CONFIG)
             .growingTo(ReplicaCount.SAFE);
-    return fitted(
+    return withReplicationFactor(
         topic,
         Math.min(voters, request.brokers()),
         changes.image(),
-        it -> place(it, Map.of(), NewPartitions.ANY_BROKER, changes));
+        resolved -> place(resolved, Map.of(), NewPartitions.ANY_BROKER, changes));
   }
 
   /**
@@ -62,15 +66,15 @@ public final class TopicCreation {
    */
   public static ControllerResponse createRequested(
       CreateTopic request, Map<String, String> defaults, int voters, MetadataBatchBuilder changes) {
-    return fitted(
+    return withReplicationFactor(
         request,
         voters,
         changes.image(),
-        it -> create(it, defaults, NewPartitions.ANY_BROKER, changes));
+        resolved -> create(resolved, defaults, NewPartitions.ANY_BROKER, changes));
   }
 
   /** Chooses the initial number of replicas if the request leaves it open, and then goes on. */
-  private static ControllerResponse fitted(
+  private static ControllerResponse withReplicationFactor(
       CreateTopic request,
       int expectedBrokers,
       MetadataImage image,

@@ -8,7 +8,11 @@ import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.metadata.StoreOwnership;
 
-/** The deletion of a topic or a machine type, while its last records may still need a backup. */
+/**
+ * A valid request to delete a topic or a state machine type, which the controller defers until a
+ * backup contains the topic's last records. This keeps an accidental deletion recoverable. {@code
+ * BackupBeforeTopicDeletion} takes that backup and then runs the decision.
+ */
 public record TopicDeletion(TopicImage topic, MetadataDecision decision) {
 
   /**
@@ -16,15 +20,16 @@ public record TopicDeletion(TopicImage topic, MetadataDecision decision) {
    */
   public static TopicDeletion of(ControllerRequest request, MetadataImage image) {
     TopicDeletion deletion;
-    if (request instanceof ControllerRequest.DeleteTopic it) {
+    if (request instanceof ControllerRequest.DeleteTopic deleteRequest) {
       deletion =
           new TopicDeletion(
-              image.topicsById().get(it.topicId()), changes -> TopicChanges.delete(it, changes));
-    } else if (request instanceof ControllerRequest.RemoveMachineType it) {
+              image.topicsById().get(deleteRequest.topicId()),
+              changes -> TopicChanges.delete(deleteRequest, changes));
+    } else if (request instanceof ControllerRequest.RemoveMachineType deleteRequest) {
       deletion =
           new TopicDeletion(
-              image.topicsById().get(it.topicId()),
-              changes -> StateTopicChanges.remove(it, changes));
+              image.topicsById().get(deleteRequest.topicId()),
+              changes -> StateTopicChanges.remove(deleteRequest, changes));
     } else {
       return null;
     }

@@ -9,8 +9,8 @@ import io.tidemark.internal.replication.leader.PendingBatches;
 import java.nio.ByteBuffer;
 
 /**
- * A leader's appends. They are collected while the disk is busy, then stamped with their offsets
- * and written as one event.
+ * Batches the quorum leader's appends to the metadata log, so that they share disk flushes. Appends
+ * that arrive while a write is in progress get their offsets and are then written together.
  */
 final class QuorumAppendBuffer {
   private final LogWriter writer;

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Describes the quorum from its leader's state (KIP-836). */
+/**
+ * Builds the response to DescribeQuorum on the controller quorum's leader, which shows how far each
+ * voter and observer has replicated the metadata log (KIP-836).
+ */
 final class QuorumDescriber {
   /** An observer is listed for five minutes after its last fetch. */
   private static final long OBSERVER_NANOS = 300_000_000_000L;

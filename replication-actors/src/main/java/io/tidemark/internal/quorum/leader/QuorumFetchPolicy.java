@@ -5,7 +5,10 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.replication.leader.FetchPolicy;
 
-/** Fetches of the metadata log are never throttled or sent to another replica. */
+/**
+ * Adapts the fetch handling that the quorum leader shares with partition leaders to the metadata
+ * log: any node may fetch, and fetches are never throttled or redirected to another replica.
+ */
 final class QuorumFetchPolicy implements FetchPolicy {
   /** Any node may follow the log, but only voters count for the majority. */
   @Override

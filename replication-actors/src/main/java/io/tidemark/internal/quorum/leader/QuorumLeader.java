@@ -38,8 +38,13 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Leads the quorum during one epoch. It runs {@link LeaderCore} with the majority rule, and checks
- * that a majority still follows.
+ * The leader role of a controller quorum member during one epoch. It appends to the metadata log,
+ * serves fetches and snapshots, and changes the set of voters.
+ *
+ * <p>Replication uses the same {@link LeaderCore} as partitions do, except that a record is
+ * committed by a majority of the voters instead of the in-sync replicas. This class also detects
+ * when the leader should resign, because a majority has stopped fetching or its own disk is too
+ * slow.
  */
 public final class QuorumLeader {
   private static final int CONTROL_BATCH_BYTES = 128;
@@ -310,13 +315,19 @@ public final class QuorumLeader {
     return now >= majorityLapsesAt();
   }
 
-  /** A follower does not fetch while it writes. */
+  /**
+   * When the leader must resign for lack of fetches. Slow disks extend the time, because a follower
+   * does not fetch while it writes.
+   */
   private long majorityLapsesAt() {
     long at = contact.majorityLapsesAt(voters());
     return at == Long.MAX_VALUE ? at : at + store.slowDiskNanos() + slowVotersNanos;
   }
 
-  /** Returns whether a majority without this leader has long had what its disk still writes. */
+  /**
+   * Returns whether this leader's disk is still writing records that a majority of other voters
+   * flushed long ago.
+   */
   public boolean isHeldUpByDisk(long now) {
     if (!writer.isBusy()) {
       return false;

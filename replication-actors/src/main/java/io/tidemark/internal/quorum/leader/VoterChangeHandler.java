@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Voter changes on the leader (KIP-853).
+ * Validates requests to add or remove a voter on the controller quorum's leader, and answers them
+ * once the change is committed (KIP-853). It rejects changes that would leave the quorum without a
+ * live majority.
  *
  * <p>Invariant: of two consecutive voter sets, at most one is uncommitted, and they differ by one
  * voter. So any majority of one overlaps with any majority of the other.
@@ -22,7 +24,7 @@ import java.util.stream.Collectors;
 final class VoterChangeHandler {
   private final LeaderCore core;
   private final QuorumSettings settings;
-  private final VoterLivenessTracker contact;
+  private final VoterLivenessTracker liveness;
   private VoterSet voters;
 
   /** Offset of the record with the current voters. */
@@ -34,12 +36,12 @@ final class VoterChangeHandler {
   VoterChangeHandler(
       LeaderCore core,
       QuorumSettings settings,
-      VoterLivenessTracker contact,
+      VoterLivenessTracker liveness,
       VoterSet voters,
       long offset) {
     this.core = core;
     this.settings = settings;
-    this.contact = contact;
+    this.liveness = liveness;
     this.voters = voters;
     this.offset = offset;
   }
@@ -138,13 +140,13 @@ final class VoterChangeHandler {
     List<Voter> silent =
         next.stream()
             .filter(voters.without(core.self())::contains)
-            .filter(voter -> contact.isSilent(voter.id(), now))
+            .filter(voter -> liveness.isSilent(voter.id(), now))
             .toList();
     int needed = new VoterSet(next).majority();
     if (next.size() - silent.size() >= needed) {
       return Rejection.NONE;
     }
-    boolean gone = silent.stream().allMatch(voter -> contact.isGone(voter.id(), now));
+    boolean gone = silent.stream().allMatch(voter -> liveness.isGone(voter.id(), now));
     String names =
         silent.stream()
             .map(voter -> "broker %s at %s".formatted(voter.id(), voter.address()))

@@ -10,8 +10,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tracks which voters fetch from their leader. A leader without a majority may have been replaced
- * without noticing (KIP-595).
+ * Tracks when each voter last fetched from the controller quorum's leader. A leader on the minority
+ * side of a network partition may have been replaced without noticing, so it resigns when no
+ * majority has fetched for 1.5 fetch timeouts (KIP-595).
  */
 public class VoterLivenessTracker {
   private final int self;

@@ -12,8 +12,9 @@ import io.tidemark.internal.replication.ReplicaEffect;
 import java.nio.ByteBuffer;
 
 /**
- * An action that the quorum's core requests; actions must be executed in order. The actor makes no
- * decisions.
+ * An action, such as a disk write or a message, that {@code QuorumCore} returns to its caller
+ * because the controller quorum's Raft logic performs no I/O itself. Effects must be executed in
+ * order.
  */
 public sealed interface QuorumEffect {
 
@@ -47,7 +48,7 @@ public sealed interface QuorumEffect {
    */
   record RecordsRead(ByteBuffer batches, long endOffset) implements QuorumEffect {}
 
-  /** The same for the leader's snapshot. */
+  /** A snapshot that was read from the leader without being stored in this member's log. */
   record SnapshotRead(QuorumLogSnapshot snapshot) implements QuorumEffect {}
 
   /** Recover the failed log. The result is {@code LogRecovered}, or {@code LogFailed} again. */

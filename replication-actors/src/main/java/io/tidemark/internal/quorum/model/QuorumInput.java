@@ -12,7 +12,10 @@ import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/** An input of a quorum member. */
+/**
+ * An event that drives {@code QuorumCore}, the controller quorum's Raft logic: a message from
+ * another member, the result of a disk operation, a local request, or a timer.
+ */
 public sealed interface QuorumInput {
 
   /** The log is recovered, at the start or after a failure. Earlier inputs wait for it. */

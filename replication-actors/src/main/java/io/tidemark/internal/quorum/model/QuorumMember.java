@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The identity and settings of this member.
+ * This node's identity in the controller quorum, and the settings with which it finds the other
+ * members at startup.
  *
  * @param self its broker ID
  * @param directoryId ID of its data directory; a new directory has a new ID (KIP-853)

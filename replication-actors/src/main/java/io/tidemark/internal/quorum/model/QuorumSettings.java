@@ -4,7 +4,7 @@ import io.tidemark.internal.replication.ReplicaSettings;
 
 /**
  * Settings for elections and replication in the quorum. A dead leader is replaced within about 1.5
- * fetch timeouts. With shorter timeouts, an overloaded machine looks dead, and only the pre-votes
+ * fetch timeouts. With shorter timeouts, an overloaded host looks dead, and only the pre-votes
  * prevent an election.
  *
  * @param electionTimeoutMs an election starts after a random time between this timeout and twice
@@ -18,8 +18,9 @@ import io.tidemark.internal.replication.ReplicaSettings;
  * @param helloIntervalMs interval between repeated Hello requests, in ms
  * @param fetchMaxBytes maximum size of a fetch, in bytes
  * @param snapshotIntervalBytes size of the records between two snapshots, in bytes
- * @param singleNodeBootstrapDelayMs how long the only voter of the settings waits, with an empty
- *     directory, for a cluster that has grown from it, in ms
+ * @param singleNodeBootstrapDelayMs how long a node with an empty directory that is the only
+ *     configured voter waits to be contacted by an existing cluster before it forms a new one, in
+ *     ms
  */
 public record QuorumSettings(
     int electionTimeoutMs,

@@ -7,7 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The processing of one input: its time, its random numbers and its effects. */
+/**
+ * The context in which the controller quorum's Raft logic processes one input. It supplies the
+ * current time and seeded random numbers, and collects the resulting effects, so that the logic
+ * stays deterministic and free of I/O.
+ */
 public final class QuorumStep {
   private final long now;
   private final List<QuorumEffect> effects = new ArrayList<>();

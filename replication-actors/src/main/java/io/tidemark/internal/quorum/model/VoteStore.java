@@ -8,7 +8,10 @@ import io.tidemark.internal.replication.LogWriter;
 import java.util.function.Consumer;
 
 /**
- * Stores this member's promises, and delays actions until they are durable.
+ * Writes a controller quorum member's election state (epoch, vote, leader and initial voters) to
+ * disk, and delays dependent actions until the write is durable. This state is called a promise
+ * here, because a member that announced it and then forgot it in a crash could help to elect two
+ * leaders.
  *
  * <p>Invariants: (1) An action that depends on a promise runs only when the promise is on disk
  * (Raft §5.2: persistent state before any answer). (2) A role begins only when no write of the

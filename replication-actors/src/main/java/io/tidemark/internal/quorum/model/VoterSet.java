@@ -4,7 +4,11 @@ import io.tidemark.internal.log.Voter;
 import java.util.List;
 import java.util.UUID;
 
-/** The voters of a quorum. The same ID with another directory is a different member (KIP-853). */
+/**
+ * The nodes that vote in the controller quorum. A voter is identified by both its broker ID and its
+ * data directory's ID, because a node with a replaced disk has forgotten its votes and must not
+ * count as the same voter (KIP-853).
+ */
 public record VoterSet(List<Voter> list) {
   public static final VoterSet UNKNOWN = new VoterSet(List.of());
 

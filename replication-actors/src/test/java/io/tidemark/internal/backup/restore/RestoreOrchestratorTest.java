@@ -46,7 +46,7 @@ class RestoreOrchestratorTest {
 
   private Backup chosen(BackupTask task) {
     return SelectedBackup.of(task, production.image.clusterId(), true, url -> production.catalog)
-        .cut()
+        .manifest()
         .backup();
   }
 
