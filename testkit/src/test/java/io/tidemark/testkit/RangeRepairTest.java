@@ -244,7 +244,7 @@ class RangeRepairTest {
   /** The batches of repairs, and all that the nodes have appended to their logs. */
   private static long receivedBytes() {
     return NODES.stream()
-            .mapToLong(node -> LocalStorage.get(TIDEMARK.node(node)).mender().suppliedBytes())
+            .mapToLong(node -> LocalStorage.get(TIDEMARK.node(node)).repairer().suppliedBytes())
             .sum()
         + NODES.stream()
             .mapToLong(node -> LocalStorage.get(TIDEMARK.node(node)).metrics().bytes())

@@ -11,10 +11,15 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The listing of a partition's folder. It may have duplicates, unfinished bases, and objects of
- * histories that an unclean election has ended.
+ * Selects, from a listing of a partition's folder in the object store, the objects that make up a
+ * given log, and deletes the objects that no backup needs.
  *
- * @param names by their end offsets
+ * <p>The listing cannot be used as it is. It may contain the same records twice, records that an
+ * unclean leader election has discarded, and incomplete bases (a base is a full copy of a compacted
+ * log, uploaded in several parts). This class tells them apart by the offsets and leader epochs in
+ * their names, without reading any object.
+ *
+ * @param names the names of the objects, sorted by end offset
  */
 public record ArchiveListing(List<ObjectName> names) {
 
@@ -68,9 +73,9 @@ public record ArchiveListing(List<ObjectName> names) {
     List<ObjectName> chain = new ArrayList<>();
     List<ObjectName> parts =
         names.stream()
-            .filter(it -> Objects.equals(it.base(), base))
+            .filter(name -> Objects.equals(name.base(), base))
             .map(range::partOf)
-            .filter(it -> it != null && it.end() > from)
+            .filter(part -> part != null && part.end() > from)
             .sorted(Comparator.comparingLong(ObjectName::end))
             .toList();
     for (ObjectName name : parts) {
@@ -102,7 +107,8 @@ public record ArchiveListing(List<ObjectName> names) {
    * replaces. A running log needs no more than its newest backup.
    *
    * <p>An unclean election may bring a lower start, or other records below this one. So objects of
-   * later epochs stay, and a mark tells that leader why older objects are missing.
+   * later epochs stay, and an empty marker object tells the new leader why older objects are
+   * missing.
    *
    * @param oldest the partition in the oldest backup that is kept
    * @param newest the partition in the newest backup
@@ -114,14 +120,14 @@ public record ArchiveListing(List<ObjectName> names) {
     ObjectName mark = ObjectName.deletedBelow(start, epoch);
     List<ObjectName> unneeded =
         names.stream()
-            .filter(it -> it.epoch() <= epoch)
+            .filter(name -> name.epoch() <= epoch)
             .filter(
-                it ->
-                    it.isDeletionMark()
-                        ? it.end() < start
-                        : it.end() <= start || replaces(kept, it))
+                name ->
+                    name.isDeletionMark()
+                        ? name.end() < start
+                        : name.end() <= start || replaces(kept, name))
             .toList();
-    if (unneeded.stream().anyMatch(it -> it.end() <= start || it.first() < start)) {
+    if (unneeded.stream().anyMatch(name -> name.end() <= start || name.first() < start)) {
       folder.put(mark, List.of());
     }
     unneeded.forEach(folder::delete);
@@ -154,7 +160,7 @@ public record ArchiveListing(List<ObjectName> names) {
     return names
         .subList(first, Math.min(names.size(), first + PartitionFolder.NAMES_AT_OFFSET))
         .stream()
-        .filter(it -> it.replaces(name, from))
+        .filter(candidate -> candidate.replaces(name, from))
         .reduce((smaller, larger) -> larger)
         .orElse(null);
   }

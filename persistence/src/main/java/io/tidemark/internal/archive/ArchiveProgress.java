@@ -12,14 +12,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How much of a leader's log is in the store.
+ * Describes how much of a leader's log has been uploaded to the object store, so that the next
+ * {@link ArchiveTask} can continue from there. A new leader rebuilds this information from the
+ * store.
  *
- * @param offset the archived offset: objects have all records from the local start up to it
- * @param producers the state at that offset
+ * <p>It tracks both the continuous upload of new records and, for a compacted log, the upload of a
+ * base, which is a full copy of the compacted records in several parts.
+ *
+ * @param offset the archived offset: objects have all records from the first offset on the local
+ *     disk up to this one
+ * @param producers the state of the idempotent producers at that offset
  * @param baseParts the uploaded parts of an unfinished base
- * @param baseProducers the state at the end of those parts
- * @param bytesAfterBase what a restore would read after the newest base
- * @param wallClockMs the time of this knowledge, ms since the epoch
+ * @param baseProducers the state of the producers at the end of those parts
+ * @param bytesAfterBase the number of bytes that a restore would read after the newest base
+ * @param wallClockMs when this progress was determined, in ms since the epoch
  */
 public record ArchiveProgress(
     CoveringObjects cover,
@@ -57,7 +63,7 @@ public record ArchiveProgress(
                     .producersAt(last.end());
         long bytes =
             cover.objects().stream()
-                .filter(it -> it.base() == null)
+                .filter(name -> name.base() == null)
                 .mapToLong(ObjectName::bytes)
                 .sum();
         return new ArchiveProgress(
@@ -87,8 +93,9 @@ public record ArchiveProgress(
     LogTransactions known = log.transactions();
     return producers.transactions().open().entrySet().stream()
         // After an unclean election, the log may never end a transaction before its start.
-        .filter(it -> known.isOpen(it.getKey()) || known.markerOf(it.getKey()).offset() >= offset)
-        .mapToLong(it -> it.getValue().firstOffset())
+        .filter(
+            open -> known.isOpen(open.getKey()) || known.markerOf(open.getKey()).offset() >= offset)
+        .mapToLong(open -> open.getValue().firstOffset())
         .reduce(offset, Math::min);
   }
 }

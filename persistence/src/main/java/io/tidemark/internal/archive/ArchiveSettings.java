@@ -1,11 +1,13 @@
 package io.tidemark.internal.archive;
 
 /**
- * Where and when leaders upload their records.
+ * Configures where and how often partition leaders upload their records for backups and tiered
+ * storage.
  *
  * @param url see {@code ObjectStores.open}
  * @param uploadIntervalMs a record waits at most this long before its upload begins
- * @param baseIntervalMs a cleaned log gets a new base when its last one has this age
+ * @param baseIntervalMs the age at which the uploaded full copy of a compacted log (its base) is
+ *     replaced by a new one
  * @param objectBytes an upload also begins when this many bytes wait
  */
 public record ArchiveSettings(

@@ -11,7 +11,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** One step of a leader's work in the store. It changes nothing but the store. */
+/**
+ * A unit of blocking work with which a partition's leader copies its log to the object store:
+ * either finding out what has been uploaded, or uploading the next object.
+ *
+ * <p>The replica must not wait for the store, so it describes the work as a task that another
+ * thread runs. A task uses an immutable state of the log, changes nothing but the store, and
+ * returns the new {@link ArchiveProgress}.
+ */
 public sealed interface ArchiveTask {
 
   /** The leader's log, with its own epoch. */
@@ -28,7 +35,8 @@ public sealed interface ArchiveTask {
   /**
    * Finds out what is uploaded.
    *
-   * @param before its unfinished base continues; null at first
+   * @param before the earlier progress, from which a partly uploaded base is carried over; null for
+   *     the first listing
    */
   record Listing(LogState log, ArchiveProgress before) implements ArchiveTask {
     @Override
@@ -36,7 +44,7 @@ public sealed interface ArchiveTask {
       ArchiveListing listed = ArchiveListing.list(folder);
       CoveringObjects cover = listed.cover(LogRange.ledAs(log));
       if (cover.start() > log.localStartOffset()) {
-        // No mark deletes records on the disk. They are uploaded again.
+        // Ignore deletion markers for records that are still on disk, and upload them again.
         cover =
             new ArchiveListing(listed.names().stream().filter(it -> !it.isDeletionMark()).toList())
                 .cover(new LogRange(log.localStartOffset(), Long.MAX_VALUE, log.epochs()));

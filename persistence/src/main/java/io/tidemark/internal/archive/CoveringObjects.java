@@ -9,12 +9,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The objects that hold a range of a log. They may overlap, leave gaps, and reach beyond the range.
+ * The objects in the object store that hold a range of a partition's offsets, as selected by {@link
+ * ArchiveListing}. Readers use it to find the object for an offset, and the leader to find what it
+ * has yet to upload. The objects may overlap, leave gaps, and reach beyond the range.
  *
  * @param start the range's start; higher if an unclean election has brought back offsets whose
  *     objects were deleted
  * @param end the range's end
- * @param objects with increasing end offsets; the parts of a base come first
+ * @param objects with increasing end offsets; the parts of a base (a full copy of a compacted log)
+ *     come first
  */
 public record CoveringObjects(long start, long end, List<ObjectName> objects) {
 
@@ -30,8 +33,8 @@ public record CoveringObjects(long start, long end, List<ObjectName> objects) {
   /** The end of the last offsets below this one that no object has; 0 if there are none. */
   public long lastGapEnd(long offset) {
     long next = offset;
-    for (ObjectName it = objectAt(next - 1); it != null; it = objectAt(next - 1)) {
-      next = it.first();
+    for (ObjectName object = objectAt(next - 1); object != null; object = objectAt(next - 1)) {
+      next = object.first();
     }
     return next > start ? next : 0;
   }
@@ -87,7 +90,7 @@ public record CoveringObjects(long start, long end, List<ObjectName> objects) {
     return below;
   }
 
-  /** Null without one. */
+  /** The base with which the objects begin; null if there is none. */
   public ObjectName.Base base() {
     return objects.isEmpty() ? null : objects.get(0).base();
   }

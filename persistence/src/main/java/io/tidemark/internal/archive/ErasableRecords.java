@@ -3,10 +3,13 @@ package io.tidemark.internal.archive;
 import io.tidemark.internal.archive.format.ObjectName;
 
 /**
- * The records of a partition that no kept backup needs.
+ * Identifies the records of a partition that no retained backup needs any more. An object in the
+ * store can hold both such records and needed ones, so {@link ObjectMergePass} uses these limits to
+ * rewrite the object without the deleted data.
  *
- * @param start all of them have deleted the records below it
- * @param baseEnd all of them have a base for the records below it
+ * @param start the records below this offset are deleted in all retained backups
+ * @param baseEnd below this offset, all retained backups use a compacted copy of the log (a base)
+ *     instead of the original uploads
  * @param epoch records of later epochs stay, because an unclean election may have brought them
  */
 record ErasableRecords(long start, long baseEnd, int epoch) {
@@ -16,8 +19,8 @@ record ErasableRecords(long start, long baseEnd, int epoch) {
   long keptFrom(ObjectName name) {
     long below = name.base() == null ? Math.max(start, baseEnd) : start;
     return name.ends().stream()
-        .filter(it -> it.epoch() <= epoch)
-        .mapToLong(it -> Math.min(below, it.offset()))
+        .filter(end -> end.epoch() <= epoch)
+        .mapToLong(end -> Math.min(below, end.offset()))
         .reduce(name.first(), Math::max);
   }
 }

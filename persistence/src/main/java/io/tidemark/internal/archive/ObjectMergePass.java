@@ -11,11 +11,14 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * One pass over a partition's folder. It deletes the objects that earlier passes have replaced,
- * trims erased records off objects, and merges small ones.
+ * Tidies up one partition's folder in the object store on behalf of the controller. Frequent
+ * uploads leave many small objects, which make listings and restores slow. A pass merges small
+ * objects, rewrites objects that begin with records that no backup needs, and deletes the objects
+ * that earlier passes have replaced.
  *
- * <p>Invariant: an object is deleted only after another one that {@link ObjectName#replaces} it was
- * read back. So a pass may stop at any point, run late, or run beside another.
+ * <p>Invariant: an intact object is deleted only after another one that {@link ObjectName#replaces}
+ * it has been read back and verified. A pass can therefore be interrupted, delayed or run
+ * concurrently with another pass without losing records.
  */
 public final class ObjectMergePass {
   private final PartitionFolder folder;
@@ -24,7 +27,7 @@ public final class ObjectMergePass {
   private final Map<ObjectName, Boolean> verified = new HashMap<>();
 
   /** The first object that was damaged. It must not stop the work on the others. */
-  private ObjectStoreException lost;
+  private ObjectStoreException firstDamage;
 
   private boolean hasWritten;
 
@@ -69,13 +72,13 @@ public final class ObjectMergePass {
     for (List<ObjectName> sources : policy.choose(new ArchiveListing(staying).cover(log))) {
       rewrite(sources, sources.get(0).first());
     }
-    if (lost != null) {
-      throw lost;
+    if (firstDamage != null) {
+      throw firstDamage;
     }
     return hasWritten;
   }
 
-  /** One that this pass does not delete; null for none. */
+  /** Returns a replacement for the object that this pass will not delete in turn; null for none. */
   private ObjectName replacementOf(ObjectName name, ErasableRecords erased) {
     ObjectName next = listing.replacementOf(name, erased.keptFrom(name));
     return next == null ? null : Objects.requireNonNullElse(replacementOf(next, erased), next);
@@ -89,7 +92,7 @@ public final class ObjectMergePass {
 
   /** Readers prefer a merged object. So a damaged one is deleted while its sources still exist. */
   private boolean verify(ObjectName name) {
-    boolean isSound = reads(name, () -> threads.open(folder, List.of(name)).next().verify());
+    boolean isSound = tryRead(name, () -> threads.open(folder, List.of(name)).next().verify());
     if (!isSound && hasSources(name)) {
       folder.delete(name);
     }
@@ -98,9 +101,9 @@ public final class ObjectMergePass {
 
   private boolean hasSources(ObjectName name) {
     long next = name.first();
-    for (ObjectName it : ArchiveListing.list(folder).names()) {
-      if (it.first() <= next && name.replaces(it, name.first())) {
-        next = it.end();
+    for (ObjectName source : ArchiveListing.list(folder).names()) {
+      if (source.first() <= next && name.replaces(source, name.first())) {
+        next = source.end();
       }
     }
     return next == name.end();
@@ -109,14 +112,14 @@ public final class ObjectMergePass {
   private void rewrite(List<ObjectName> sources, long from) {
     ObjectPrefetcher objects = threads.open(folder, sources);
     ObjectRewrite rewrite = new ObjectRewrite(from);
-    if (sources.stream().allMatch(it -> reads(it, () -> rewrite.add(objects.next())))) {
+    if (sources.stream().allMatch(source -> tryRead(source, () -> rewrite.add(objects.next())))) {
       rewrite.writeTo(folder);
       hasWritten = true;
     }
   }
 
   /** Returns false if the object is missing or damaged. */
-  private boolean reads(ObjectName name, Runnable read) {
+  private boolean tryRead(ObjectName name, Runnable read) {
     try {
       read.run();
       return true;
@@ -125,8 +128,8 @@ public final class ObjectMergePass {
         throw e;
       }
       // Otherwise the expiry or another pass has just deleted it.
-      if (lost == null && folder.has(name)) {
-        lost = e;
+      if (firstDamage == null && folder.has(name)) {
+        firstDamage = e;
       }
       return false;
     }

@@ -6,13 +6,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Chooses the small objects that become one (size-tiered).
+ * Chooses which small, adjacent objects of a partition {@link ObjectMergePass} merges in the object
+ * store. The policy is size-tiered: it waits for several objects of similar size, so that a large
+ * object is not rewritten whenever a small one follows it.
  *
  * <p>Invariant: a merged object has at least {@code minObjects / 2} times the size of its largest
  * source. With the default, a byte is therefore rewritten at most seven times.
  *
- * @param maxBytes of a merged object's batches
- * @param periodMs only the uploads of one such period are merged
+ * @param maxBytes the maximum size of a merged object's batches
+ * @param periodMs objects are merged only if they were uploaded in the same time window of this
+ *     length, because retention deletes whole objects
  */
 public record ObjectMergePolicy(int minObjects, long maxBytes, long periodMs) {
   private static final int MIN_OBJECTS = 8;

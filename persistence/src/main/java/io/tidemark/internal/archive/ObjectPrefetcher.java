@@ -12,8 +12,12 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
 /**
- * Opens objects in their order, with several requests at once. A small object takes one request,
- * and is then in memory. Use it from one thread.
+ * Opens a list of objects from the object store in order, while downloading the following ones in
+ * parallel. Otherwise, restoring or merging many small objects would wait for the store's latency
+ * once per object.
+ *
+ * <p>Small objects are downloaded completely. For a large object, only the trailer with its index
+ * is. The number of requests and the bytes in flight are bounded. This class is not thread-safe.
  */
 public final class ObjectPrefetcher {
   private static final int MAX_REQUESTS = 16;
@@ -38,7 +42,10 @@ public final class ObjectPrefetcher {
   private int opened;
   private long batchBytes;
 
-  /** That of the last object. With thousands of producers, it is larger than the batches. */
+  /**
+   * The size of the last object's trailer, as an estimate for the next ones. With thousands of
+   * producers, it is larger than the batches.
+   */
   private long trailerBytes;
 
   private ObjectPrefetcher(Executor executor, PartitionFolder folder, List<ObjectName> names) {

@@ -19,7 +19,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Builds one object from consecutive objects of one log, in memory.
+ * Builds a new object for the object store, in memory, from consecutive objects of one partition.
+ * Stored objects cannot be changed, so this is how small objects are merged and unwanted records
+ * are removed from either end of an object. The index, the leader epochs and the producer state in
+ * the trailer are rebuilt to match.
  *
  * <p>Invariant: the result {@link ObjectName#replaces} its sources, from its first offset on.
  */
@@ -108,10 +111,10 @@ public final class ObjectRewrite {
     long knowsFrom = source.trailer().state().startOffset();
     abortedByMarker
         .values()
-        .removeIf(it -> it.markerOffset() >= next && it.firstOffset() >= knowsFrom);
-    for (AbortedTransactionIndex.Entry it :
+        .removeIf(aborted -> aborted.markerOffset() >= next && aborted.firstOffset() >= knowsFrom);
+    for (AbortedTransactionIndex.Entry aborted :
         source.trailer().aborted().overlapping(next, source.name().end())) {
-      abortedByMarker.putIfAbsent(it.markerOffset(), it);
+      abortedByMarker.putIfAbsent(aborted.markerOffset(), aborted);
     }
   }
 

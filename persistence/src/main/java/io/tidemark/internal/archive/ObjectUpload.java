@@ -18,12 +18,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The upload of one object.
+ * Reads record batches from a leader's local log, starting at offset {@code from}, and writes them
+ * to the object store as one object. It appends an {@link ObjectTrailer} with an index and the
+ * producer state, so that the object can be used without the local log.
  *
- * @param limit not above the last stable offset, so that the log knows how each transaction of the
- *     object ends
- * @param before the producers at {@code from}
- * @param base null unless the object is a part of a base
+ * @param limit the offset at which to stop; not above the last stable offset, so that the log knows
+ *     how each transaction of the object ends
+ * @param before the state of the idempotent producers at {@code from}
+ * @param base null unless the object is a part of a base, that is, of a full copy of a compacted
+ *     log
  * @param maxBytes the object ends with the read that reaches this size
  */
 public record ObjectUpload(
@@ -58,7 +61,7 @@ public record ObjectUpload(
         read =
             RecordBatches.join(
                     RecordBatches.list(read).stream()
-                        .map(it -> BatchRewriter.emptiedBelow(it, from))
+                        .map(batch -> BatchRewriter.emptiedBelow(batch, from))
                         .toList())
                 .slice();
       }

@@ -19,8 +19,12 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Reads the part of a tiered log below its local start (KIP-405). Any replica can, because its
- * epochs tell which objects belong to it. No method blocks.
+ * Reads the older records of a tiered partition, which have been deleted from the local disk and
+ * exist only in the object store (KIP-405).
+ *
+ * <p>Any replica can do so without asking the leader, because it finds the right objects by
+ * comparing its own leader epochs with the objects' names. If an object has been merged into
+ * another one meanwhile, the read is retried with a new listing. No method blocks.
  */
 public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
   private static final int NAME_BYTES = 100;
@@ -39,7 +43,7 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
   }
 
   private CompletableFuture<Read> readOnce(LogState log, long from, long limit, int maxBytes) {
-    return cover(log, it -> has(it, from, log))
+    return cover(log, objects -> has(objects, from, log))
         .thenCompose(
             cover -> {
               if (!has(cover, from, log)) {
@@ -58,9 +62,10 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
                           readAhead(cover, object, index + 1, RANGES_AHEAD);
                         }
                         return range.thenApply(
-                            it ->
+                            batches ->
                                 new Read(
-                                    copy(it, from, until, maxBytes), object.trailer().aborted()));
+                                    copy(batches, from, until, maxBytes),
+                                    object.trailer().aborted()));
                       });
             });
   }
@@ -73,7 +78,9 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
               cache.forget(folder);
               Throwable cause =
                   failure instanceof CompletionException ? failure.getCause() : failure;
-              return attempts > 1 && cause instanceof ObjectStoreException it && it.isLost()
+              return attempts > 1
+                      && cause instanceof ObjectStoreException storeFailure
+                      && storeFailure.isLost()
                   ? retried(attempts - 1, read)
                   : CompletableFuture.failedFuture(failure);
             });
@@ -102,24 +109,24 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
     cache.forget(folder);
     return listed(log)
         .thenCompose(
-            it ->
-                it.end() < log.localStartOffset()
+            objects ->
+                objects.end() < log.localStartOffset()
                     ? listedAgain(log)
-                    : CompletableFuture.completedFuture(it));
+                    : CompletableFuture.completedFuture(objects));
   }
 
   private CompletableFuture<CoveringObjects> listed(LogState log) {
     return cache.get(
         folder,
         () -> ArchiveListing.list(folder).cover(LogRange.of(log, log.endOffset())),
-        it -> (long) NAME_BYTES * it.objects().size());
+        listing -> (long) NAME_BYTES * listing.objects().size());
   }
 
   private CompletableFuture<ArchivedObject> open(ObjectName name) {
     return cache.get(
         List.of(folder, name),
         () -> ArchivedObject.open(folder, name),
-        it -> it.trailer().heapBytes());
+        object -> object.trailer().heapBytes());
   }
 
   private CompletableFuture<ByteBuffer> range(ArchivedObject object, int index) {
@@ -135,7 +142,7 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
     }
     ObjectName next = cover.objectAt(object.name().end());
     if (until < first + ranges && next != null) {
-      open(next).thenAccept(it -> readAhead(cover, it, 0, first + ranges - until));
+      open(next).thenAccept(opened -> readAhead(cover, opened, 0, first + ranges - until));
     }
   }
 
@@ -168,8 +175,9 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
         () ->
             cover(
                     log,
-                    it ->
-                        it.start() <= log.startOffset() && has(it, log.localStartOffset() - 1, log))
+                    objects ->
+                        objects.start() <= log.startOffset()
+                            && has(objects, log.localStartOffset() - 1, log))
                 .thenCompose(
                     cover -> cache.run(() -> search(cover, timestamp, log.startOffset(), until))));
   }
@@ -212,9 +220,9 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
   private RemotePartInstalled installOnce(long start, long localStart, int epoch) {
     ObjectName name =
         folder.list(localStart, PartitionFolder.NAMES_AT_OFFSET).stream()
-            .filter(it -> it.base() == null && it.canEndAt(localStart))
-            .map(it -> it.upTo(localStart))
-            .filter(it -> it.epoch() == epoch)
+            .filter(candidate -> candidate.base() == null && candidate.canEndAt(localStart))
+            .map(candidate -> candidate.upTo(localStart))
+            .filter(candidate -> candidate.epoch() == epoch)
             .reduce((older, newer) -> newer)
             .orElseThrow(() -> folder.lacks(localStart - 1));
     ArchivedObject object = ArchivedObject.open(folder, name);

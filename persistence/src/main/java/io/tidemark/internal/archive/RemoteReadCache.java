@@ -9,10 +9,13 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /**
- * The results of recent and running reads from a store, for all partitions of a node. Thread-safe.
+ * Caches listings, indexes and record batches that were read from the object store, for all tiered
+ * partitions of a node. The least recently used results are evicted when memory is short. This
+ * class is thread-safe.
  *
- * <p>A reader that stops waiting does not cancel its read. Its next attempt joins it, so even a
- * very slow store delivers in the end (KAFKA-15776).
+ * <p>Reads in progress are cached too. A fetch that times out does not cancel its read, and the
+ * retry waits for the same read. Consumers therefore make progress even if the store is slower than
+ * their timeout (KAFKA-15776).
  */
 public final class RemoteReadCache {
   private static final long ENTRY_BYTES = 1 << 10;
@@ -39,7 +42,9 @@ public final class RemoteReadCache {
     this.memory = memory;
   }
 
-  /** A failure is not kept. */
+  /**
+   * Returns the cached or pending result for the key, or starts the read. Failures are not cached.
+   */
   @SuppressWarnings({"unchecked", "FutureReturnValueIgnored"}) // A key has one type of result.
   <T> CompletableFuture<T> get(Object key, Supplier<T> read, ToLongFunction<T> size) {
     Entry entry = new Entry();
@@ -54,7 +59,7 @@ public final class RemoteReadCache {
         .whenComplete(
             (value, failure) -> {
               if (failure == null) {
-                grown(key, entry, size.applyAsLong(value));
+                addSizeAndEvict(key, entry, size.applyAsLong(value));
                 entry.result.complete(value);
               } else {
                 remove(key);
@@ -70,7 +75,7 @@ public final class RemoteReadCache {
     return (CompletableFuture<T>) reads.run(read::get);
   }
 
-  private synchronized void grown(Object key, Entry entry, long size) {
+  private synchronized void addSizeAndEvict(Object key, Entry entry, long size) {
     if (entries.get(key) == entry) {
       entry.bytes += size;
       memory.add(size);

@@ -1,7 +1,15 @@
 /**
- * Copies the logs of partitions to an object store, for backups and tiered storage, and reads them
- * back. This package uploads, merges and reads the objects, {@code format} defines their names and
- * contents, and {@code store} accesses the store. Requests to a store block, so the replica decides
- * when they run. Start with {@code ArchiveTask} and {@code RemoteLogReader}.
+ * Copies the logs of partitions to an object store such as S3, for backups and tiered storage, and
+ * reads them back.
+ *
+ * <p>A partition's leader uploads committed record batches as immutable objects ({@code
+ * ArchiveTask}, {@code ObjectUpload}). There is no separate catalogue: each name contains the
+ * object's offsets and leader epoch, so a listing shows which objects belong to a log ({@code
+ * ArchiveListing}). For a compacted log, the leader also uploads a <em>base</em> from time to time,
+ * which is a full copy of the compacted records that supersedes the older objects.
+ *
+ * <p>The controller merges small objects ({@code ObjectMergePass}), and any replica can serve reads
+ * from the store ({@code RemoteLogReader}). The package {@code format} defines the objects' names
+ * and contents, and {@code store} accesses the store. Start with {@code ArchiveTask}.
  */
 package io.tidemark.internal.archive;

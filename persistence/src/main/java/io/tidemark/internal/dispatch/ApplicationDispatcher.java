@@ -13,7 +13,10 @@ import java.util.concurrent.TimeUnit;
 import scala.concurrent.duration.Duration;
 
 /**
- * Owns an actor system's {@link ElasticThreadPool}, and runs the actors that call the application.
+ * The Akka dispatcher {@code tidemark.application-dispatcher}, for actors that run application code
+ * such as command handlers and serializers. That code may block, so it runs in an {@link
+ * ElasticThreadPool}, where it cannot delay replication or heartbeats. This class creates the actor
+ * system's pool and gives other components access to it.
  */
 public final class ApplicationDispatcher extends MessageDispatcherConfigurator {
   public static final String ID = "tidemark.application-dispatcher";
@@ -56,7 +59,10 @@ public final class ApplicationDispatcher extends MessageDispatcherConfigurator {
     return dispatcher;
   }
 
-  /** Never shuts down, because calls still fail after the last actor has stopped. */
+  /**
+   * Never shuts down, because the failures of pending requests must still be delivered after the
+   * last actor has stopped.
+   */
   private static final class Service extends AbstractExecutorService {
     private final Executor lane;
 

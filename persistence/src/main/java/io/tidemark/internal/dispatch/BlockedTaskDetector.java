@@ -5,13 +5,20 @@ import java.lang.management.ThreadInfo;
 import java.lang.management.ThreadMXBean;
 
 /**
- * Decides from samples whether a task blocks its thread. It adds the planned times between samples,
- * and reads no clock: a pause of the whole JVM must not look like a blocked task.
+ * Detects that a task is blocking a thread of the {@link ElasticThreadPool}, so that the pool can
+ * start another thread. A task counts as blocked if its thread is waiting in two consecutive
+ * samples, or if it has run for 200 ms.
+ *
+ * <p>The running time is the sum of the planned sampling intervals. If it came from a clock, a
+ * garbage collection pause would make every task look blocked.
  */
 final class BlockedTaskDetector {
   static final int SLOW_MS = 10;
 
-  /** The time between samples after a suspicion, because blocking tasks often come in crowds. */
+  /**
+   * The shorter sampling interval once a thread was seen waiting, because many tasks often block
+   * together.
+   */
   static final int FAST_MS = 1;
 
   /** For a task that computes, or just gets no processor. */

@@ -13,9 +13,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * The threads that run the application's code. Only a few work at a time, and the pool adds one for
- * each that is blocked. Tasks wait in lanes, which take turns. The caller bounds its lane's tasks.
- * Idle threads end, so the pool needs no shutdown. Thread-safe.
+ * Runs application code, such as handlers, serializers and callbacks, which may block at any time.
+ * A fixed pool could deadlock if all its threads waited for results that it has yet to deliver.
+ * This pool keeps only a few threads working, and adds one for each blocked thread, up to {@link
+ * #MAX_THREADS}.
+ *
+ * <p>Tasks are submitted to a {@link TaskQueue}, also called a lane. The queues are served in turn
+ * and each has a thread limit, so that one cannot starve the others. Callers must limit how many
+ * tasks they queue. Idle threads exit, so the pool needs no shutdown. This class is thread-safe.
  */
 public final class ElasticThreadPool implements Executor {
   static final int MAX_THREADS = 1_024;
@@ -25,7 +30,10 @@ public final class ElasticThreadPool implements Executor {
   private static final long TURN_NANOS = 1_000_000;
   private static final long KEEP_ALIVE_NANOS = 2_000_000_000L;
 
-  /** Its tasks start in the order of their arrival. */
+  /**
+   * A queue (lane) with its own share of the pool's threads. Its tasks start in the order of
+   * submission.
+   */
   public final class TaskQueue implements Executor {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private final int width;
@@ -106,7 +114,7 @@ public final class ElasticThreadPool implements Executor {
   private final Worker[] workers = new Worker[MAX_THREADS];
   private final List<Worker> busy = new ArrayList<>();
 
-  /** The last one to rest is the first to work, so that the others can end. */
+  /** Used as a stack, so that surplus threads stay idle long enough to exit. */
   private final Deque<Worker> idle = new ArrayDeque<>();
 
   /** Exactly the lanes that want a thread. */
@@ -127,7 +135,7 @@ public final class ElasticThreadPool implements Executor {
     this.common = newParallelLane();
   }
 
-  /** Runs one task at a time, but passes a task that is blocked. */
+  /** Runs one task at a time, but starts the next task if the current one blocks. */
   public TaskQueue newLane() {
     return new TaskQueue(1, LANE_THREADS, MAX_THREADS / 2);
   }
@@ -142,8 +150,9 @@ public final class ElasticThreadPool implements Executor {
   }
 
   /**
-   * For calls to the outside, of which many lanes may block together. Beyond its first thread, each
-   * takes only as many as it leaves to the others, and none of the last ones for callbacks.
+   * Creates a lane for external calls, where one outage may block many lanes at once. Beyond its
+   * first thread, such a lane takes only as many threads as it leaves free for the others, and none
+   * of those reserved for callbacks.
    */
   public TaskQueue newCallLane() {
     TaskQueue lane = newParallelLane();
@@ -151,7 +160,9 @@ public final class ElasticThreadPool implements Executor {
     return lane;
   }
 
-  /** Blocked callbacks cannot take its last threads. */
+  /**
+   * Creates the lane for actors, which has threads in reserve that blocked callbacks cannot take.
+   */
   TaskQueue newActorLane() {
     return new TaskQueue(parallelism, MAX_THREADS / 2, MAX_THREADS);
   }
@@ -173,7 +184,9 @@ public final class ElasticThreadPool implements Executor {
 
   /** The ID of the task that calls this; 0 outside of this pool. */
   public long currentTask() {
-    return Thread.currentThread() instanceof Worker it && workers[it.slot] == it ? it.running : 0;
+    return Thread.currentThread() instanceof Worker worker && workers[worker.slot] == worker
+        ? worker.running
+        : 0;
   }
 
   /**
@@ -317,6 +330,7 @@ public final class ElasticThreadPool implements Executor {
           getUncaughtExceptionHandler().uncaughtException(this, e);
         }
         running = 0;
+        // Clear an interrupt that the task left behind, so that it cannot fail the next task.
         Thread.interrupted();
         if (finish()) {
           dispatch();

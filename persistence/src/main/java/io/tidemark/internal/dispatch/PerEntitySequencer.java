@@ -6,7 +6,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/** Runs the operations of each entity one after the other, whether they fail or not. */
+/**
+ * Runs asynchronous operations for the same persistence ID one after the other, while different IDs
+ * proceed concurrently. The persistence plugins use it so that, for example, a recovery cannot
+ * overtake a write that is still being serialized. A failed operation does not prevent the next
+ * one.
+ */
 public final class PerEntitySequencer {
   private final Map<String, CompletableFuture<?>> last = new ConcurrentHashMap<>();
 

@@ -44,8 +44,8 @@ public final class PreciseTimer<T> {
   }
 
   /**
-   * Sends the message at the deadline, unless an earlier one is still to come. A busy core changes
-   * its deadline with each input, and most of them pass unused.
+   * Sends the message at the deadline, unless an earlier one is still to come. A busy actor moves
+   * its deadline with each message, and rescheduling each time would be wasteful.
    *
    * @param deadline on the clock of {@code now}; {@code Long.MAX_VALUE} for never
    */

@@ -1,6 +1,10 @@
 /**
- * Executors and a timer. {@code TrampolineExecutor} shortens the delays between actors on the data
- * path, and {@code ElasticThreadPool} runs the application's code. They know nothing about logs or
- * replication.
+ * Executors and timers for the cases in which Akka's defaults are too slow or too easily blocked.
+ * They know nothing about logs or replication.
+ *
+ * <p>{@code TrampolineExecutor} reduces latency by running a chain of actors on one thread. {@code
+ * ElasticThreadPool}, which {@code ApplicationDispatcher} makes available to actors, runs
+ * application code and adds threads when that code blocks. {@code PreciseTimer} serves delays that
+ * are shorter than a tick of Akka's scheduler.
  */
 package io.tidemark.internal.dispatch;

@@ -5,7 +5,10 @@ import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.record.RecordBatch;
 
 /**
- * Checks that the batches of each cleaning pass are readable, and cover its range without a gap.
+ * Verifies the output of log compaction while a log's files are inspected, as by {@code tidemark
+ * log verify}. Each compaction pass writes the surviving batches to the journal as new events.
+ * These batches must be readable and cover the pass's offsets without a gap, or records have been
+ * lost.
  */
 final class CompactionPassCheck {
   private static final long NONE = -1;

@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One entry of a log.
+ * Describes one journal entry, that is, one persisted event, for the output of {@code tidemark log
+ * dump}. If the entry is a {@code LogEvent} of a replica's log, its decoded content is included.
  *
  * @param timestamp milliseconds since the epoch at the write
  * @param file the segment's path

@@ -1,7 +1,7 @@
 package io.tidemark.internal.inspect;
 
 /**
- * One snapshot.
+ * Describes one snapshot file of a persistent actor, for the output of {@code tidemark log dump}.
  *
  * @param sequenceNr of the last event in it
  * @param timestamp milliseconds since the epoch when it was taken

@@ -22,7 +22,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Log events as a kind and named fields. */
+/**
+ * Converts a journal entry and its {@link LogEvent} into an {@link InspectedEntry} with a readable
+ * event name and named fields, so that {@code tidemark log dump} can print it without knowing each
+ * event type.
+ */
 final class LogEventDescriber {
   private final Map<String, Object> fields = new LinkedHashMap<>();
   private List<RecordBatch> batches = List.of();
@@ -34,9 +38,9 @@ final class LogEventDescriber {
    * @param event null when the entry is no log event, or an unreadable one
    */
   static InspectedEntry entryOf(StoredEntry entry, Path file, long position, LogEvent event) {
-    LogEventDescriber of = new LogEventDescriber();
+    LogEventDescriber describer = new LogEventDescriber();
     if (event != null) {
-      of.read(event);
+      describer.read(event);
     }
     return new InspectedEntry(
         entry.sequenceNr(),
@@ -46,9 +50,9 @@ final class LogEventDescriber {
         entry.serializerId(),
         entry.manifest(),
         entry.payload().remaining(),
-        of.kind,
-        of.fields,
-        of.batches);
+        describer.kind,
+        describer.fields,
+        describer.batches);
   }
 
   private void read(LogEvent event) {

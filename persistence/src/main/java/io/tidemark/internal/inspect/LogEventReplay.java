@@ -15,8 +15,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Follows a replicated log as its actor would. It applies all events, or only those after a
- * snapshot when earlier events are deleted. Logs with other events are skipped.
+ * Rebuilds the {@link LogState} of a replica's log during an inspection of its files, to find
+ * problems that checksums cannot show: events that do not follow from the previous state, and a
+ * snapshot that differs from the result of its events.
+ *
+ * <p>Replay begins with the first event or, if that has been deleted, with the newest readable
+ * snapshot. Events of an application's own persistent actors are ignored.
  */
 final class LogEventReplay {
   private final List<DamageReport> damages = new ArrayList<>();

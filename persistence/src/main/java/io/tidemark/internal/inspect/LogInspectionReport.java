@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The result of inspecting one persistence ID.
+ * The size, offsets and damage that {@link StorageInspection} found in the journal and snapshot
+ * files of one persistence ID. The {@code tidemark log} commands print it.
  *
  * @param deleted highest sequence number that is deleted
  * @param highest the last sequence number

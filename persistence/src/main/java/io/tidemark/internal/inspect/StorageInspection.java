@@ -25,6 +25,9 @@ import java.util.function.Consumer;
 /**
  * Inspects a storage directory without changing it. It creates, changes and locks no file, so the
  * directory may be a copy or in use by a running node.
+ *
+ * <p>This is the entry point for the {@code tidemark log} commands. In addition to the checksum
+ * checks of {@link ReadOnlyStorage}, it decodes and replays the events of replicas' logs.
  */
 public final class StorageInspection {
 
@@ -120,37 +123,39 @@ public final class StorageInspection {
 
   /** Reads the record batches of a replicated log, and those in its snapshot. */
   public void batches(String persistenceId, Consumer<RecordBatch> reader) throws IOException {
-    LogEventReplay fold = new LogEventReplay();
-    storage.snapshots(persistenceId, fold::snapshot);
+    LogEventReplay replay = new LogEventReplay();
+    storage.snapshots(persistenceId, replay::snapshot);
     storage.check(
         persistenceId,
         (entry, file, position) ->
-            fold.entry(entry, file, position)
+            replay
+                .entry(entry, file, position)
                 .filter(BatchesAppended.class::isInstance)
                 .map(event -> ((BatchesAppended) event).batches().duplicate())
                 .ifPresent(batches -> RecordBatches.list(batches).forEach(reader)),
         bytes -> {});
-    fold.state()
+    replay
+        .state()
         .map(state -> state.snapshot().content().duplicate())
         .ifPresent(content -> RecordBatches.list(content).forEach(reader));
   }
 
   /** The state of a replicated log after its last readable event. Reads the whole log. */
   public Optional<LogState> state(String persistenceId) throws IOException {
-    LogEventReplay fold = new LogEventReplay();
-    storage.snapshots(persistenceId, fold::snapshot);
-    storage.check(persistenceId, fold::entry, bytes -> {});
-    return fold.state();
+    LogEventReplay replay = new LogEventReplay();
+    storage.snapshots(persistenceId, replay::snapshot);
+    storage.check(persistenceId, replay::entry, bytes -> {});
+    return replay.state();
   }
 
   /** Reads and checks all files of the ID. */
   public LogInspectionReport inspect(String persistenceId, Listener listener) throws IOException {
-    LogEventReplay fold = new LogEventReplay();
+    LogEventReplay replay = new LogEventReplay();
     List<StoredSnapshot> snapshots = new ArrayList<>();
     storage.snapshots(
         persistenceId,
         found -> {
-          fold.snapshot(found);
+          replay.snapshot(found);
           snapshots.add(withoutPayload(found));
           listener.snapshot(snapshotOf(found));
         });
@@ -160,18 +165,21 @@ public final class StorageInspection {
             (entry, file, position) ->
                 listener.entry(
                     LogEventDescriber.entryOf(
-                        entry, file, position, fold.entry(entry, file, position).orElse(null))),
+                        entry, file, position, replay.entry(entry, file, position).orElse(null))),
             listener::read);
     List<DamageReport> damages = new ArrayList<>();
     check.damage().ifPresent(damages::add);
-    damages.addAll(fold.damages());
+    damages.addAll(replay.damages());
     if (check.damage().isEmpty()) {
       snapshots.stream()
-          .filter(it -> it.sequenceNr() > check.highest())
+          .filter(snapshot -> snapshot.sequenceNr() > check.highest())
           .map(
-              it ->
+              snapshot ->
                   new DamageReport(
-                      it.file(), 0, it.sequenceNr(), "a snapshot beyond the end of the log"))
+                      snapshot.file(),
+                      0,
+                      snapshot.sequenceNr(),
+                      "a snapshot beyond the end of the log"))
           .forEach(damages::add);
     }
     return new LogInspectionReport(
@@ -184,24 +192,30 @@ public final class StorageInspection {
         check.unfinished(),
         check.waiting(),
         snapshots.size(),
-        fold.state().map(StorageInspection::offsetsOf),
+        replay.state().map(StorageInspection::offsetsOf),
         damages.stream().map(StorageInspection::damagedOf).toList());
   }
 
-  private static StoredSnapshot withoutPayload(StoredSnapshot it) {
+  private static StoredSnapshot withoutPayload(StoredSnapshot snapshot) {
     return new StoredSnapshot(
-        it.file(), it.sequenceNr(), it.timestamp(), it.size(), it.serializerId(), "", null);
+        snapshot.file(),
+        snapshot.sequenceNr(),
+        snapshot.timestamp(),
+        snapshot.size(),
+        snapshot.serializerId(),
+        "",
+        null);
   }
 
-  private static InspectedSnapshot snapshotOf(StoredSnapshot it) {
+  private static InspectedSnapshot snapshotOf(StoredSnapshot snapshot) {
     return new InspectedSnapshot(
-        it.file().toString(),
-        it.sequenceNr(),
-        it.timestamp(),
-        it.size(),
-        it.serializerId(),
-        it.manifest(),
-        it.isReadable());
+        snapshot.file().toString(),
+        snapshot.sequenceNr(),
+        snapshot.timestamp(),
+        snapshot.size(),
+        snapshot.serializerId(),
+        snapshot.manifest(),
+        snapshot.isReadable());
   }
 
   private static Offsets offsetsOf(LogState state) {
@@ -211,11 +225,12 @@ public final class StorageInspection {
         state.highWatermark(),
         state.cleaning().highWatermark(),
         state.epochs().entries().stream()
-            .map(it -> new Epoch(it.epoch(), it.startOffset()))
+            .map(entry -> new Epoch(entry.epoch(), entry.startOffset()))
             .toList());
   }
 
-  private static Damaged damagedOf(DamageReport it) {
-    return new Damaged(it.file().toString(), it.position(), it.sequenceNr(), it.what());
+  private static Damaged damagedOf(DamageReport damage) {
+    return new Damaged(
+        damage.file().toString(), damage.position(), damage.sequenceNr(), damage.what());
   }
 }

@@ -15,8 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file with the checkpoint of a log's index. It is in the log's folder, so it is deleted and
- * set aside with the log. Its methods block on the disk.
+ * Reads and writes the file with a replica's {@link StreamIndexCheckpoint}, the saved index of each
+ * key's latest record, which spares a restart from reading the whole log.
+ *
+ * <p>The file is only a cache, so I/O errors are logged instead of thrown. It is kept in the log's
+ * folder, so that it disappears when the log is deleted or replaced. The methods block on the disk.
  */
 public record IndexCheckpointFile(Path path) {
   private static final Logger LOG = LoggerFactory.getLogger(IndexCheckpointFile.class);

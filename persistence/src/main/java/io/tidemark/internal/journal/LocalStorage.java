@@ -47,13 +47,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The storage of an ActorSystem, shared by all its plugin instances. It opens the directory at the
- * first use and closes it after the last actor has stopped. It marks the shutdown as clean only
- * when everything is on disk.
+ * The Akka extension that owns a node's storage directory, with its open logs, snapshot files,
+ * writer threads and background checks. A directory can have only one owner, so all journal and
+ * snapshot store plugins of an actor system share this instance.
+ *
+ * <p>It opens the directory on first use, and closes it after the last actor has stopped. It
+ * records a clean shutdown only if everything has been flushed, because the next start concludes
+ * from that record that no write was lost.
  */
 public final class LocalStorage implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger(LocalStorage.class);
-  private static final Duration LOOK_AT_SPACE = Duration.ofMillis(250);
+  private static final Duration DISK_SPACE_INTERVAL = Duration.ofMillis(250);
 
   /** Identifies the extension. */
   public static final class Id extends AbstractExtensionId<LocalStorage> {
@@ -84,27 +88,27 @@ public final class LocalStorage implements Extension {
   private final SnapshotFiles snapshots;
   private final QuarantineDirectory quarantine;
   private final LatestLogStates states;
-  private final FatalFailureMonitor supervisor;
+  private final FatalFailureMonitor fatalFailures;
   private final BackgroundFailures failures;
   private final TrashDirectory trash;
-  private final ReplicaLogRepairer mender;
+  private final ReplicaLogRepairer repairer;
   private final WriteBufferPool buffers;
   private final ConcurrentMap<String, JournalWriterPool> writers = new ConcurrentHashMap<>();
   private final StorageThreads threads = StorageThreads.start();
-  private final UnflushedLogs unforced = new UnflushedLogs(threads.background());
+  private final UnflushedLogs unflushedLogs = new UnflushedLogs(threads.background());
   private final BackgroundDeleter deletions;
   private final DiskSpaceMonitor space;
-  private final StorageScrubber scrub;
-  private volatile DamageListener damages = (id, damage) -> {};
+  private final StorageScrubber scrubber;
+  private volatile DamageListener damageListener = (id, damage) -> {};
 
   private LocalStorage(
       StorageSettings settings,
       StorageCounters counters,
       LatestLogStates states,
-      FatalFailureMonitor supervisor,
+      FatalFailureMonitor fatalFailures,
       BackgroundFailures failures) {
     this.deletions = new BackgroundDeleter(threads.background(), failures);
-    this.supervisor = supervisor;
+    this.fatalFailures = fatalFailures;
     this.failures = failures;
     this.states = states;
     this.settings = settings;
@@ -132,20 +136,22 @@ public final class LocalStorage implements Extension {
       throw new StorageException(
           "Storage directory " + directory.path() + " cannot be used: " + e, e);
     }
-    this.mender = new ReplicaLogRepairer(logs, snapshots, quarantine, states::of, states::reached);
-    this.scrub = new StorageScrubber(logs, snapshots, (id, it) -> damages.damaged(id, it));
+    this.repairer =
+        new ReplicaLogRepairer(logs, snapshots, quarantine, states::of, states::reached);
+    this.scrubber =
+        new StorageScrubber(logs, snapshots, (id, damage) -> damageListener.damaged(id, damage));
     this.buffers = new WriteBufferPool(settings.writeBufferBytes());
-    repeat(background, settings.flushInterval(), unforced::forceAll);
-    supervisor.start("tidemark-scrub", () -> scrub.run(settings.scrubInterval(), failures));
-    StorageDirectoryMonitor watch = new StorageDirectoryMonitor(directory, logs, space);
-    repeat(background, Duration.ofSeconds(1), watch::checkDirectory);
-    repeat(threads.watching(), LOOK_AT_SPACE, watch::checkDiskSpace);
-    repeat(threads.watching(), settings.queue().maxWait().dividedBy(10), this::expire);
+    repeat(background, settings.flushInterval(), unflushedLogs::forceAll);
+    fatalFailures.start("tidemark-scrub", () -> scrubber.run(settings.scrubInterval(), failures));
+    StorageDirectoryMonitor monitor = new StorageDirectoryMonitor(directory, logs, space);
+    repeat(background, Duration.ofSeconds(1), monitor::checkDirectory);
+    repeat(threads.watching(), DISK_SPACE_INTERVAL, monitor::checkDiskSpace);
+    repeat(threads.watching(), settings.queue().maxWait().dividedBy(10), this::expireWaitingWrites);
   }
 
   private void repeat(ScheduledExecutorService on, Duration interval, Runnable action) {
     long millis = Math.max(1, interval.toMillis());
-    on.scheduleWithFixedDelay(supervisor.vital(action), millis, millis, TimeUnit.MILLISECONDS);
+    on.scheduleWithFixedDelay(fatalFailures.vital(action), millis, millis, TimeUnit.MILLISECONDS);
   }
 
   /**
@@ -230,7 +236,7 @@ public final class LocalStorage implements Extension {
     return longest;
   }
 
-  /** Whether the directory is deleted when the system ends. */
+  /** Whether the directory is deleted when the actor system terminates. */
   public boolean isTemporary() {
     return settings.temporary();
   }
@@ -255,7 +261,7 @@ public final class LocalStorage implements Extension {
    * on the disk.
    */
   public void quarantineLog(String persistenceId) throws IOException {
-    mender.abandon(persistenceId);
+    repairer.abandon(persistenceId);
     quarantine.take(logs.log(persistenceId));
     forget(persistenceId);
   }
@@ -265,7 +271,7 @@ public final class LocalStorage implements Extension {
    * returns in the background. Blocks on the disk.
    */
   public void deleteLog(String persistenceId) throws IOException {
-    mender.abandon(persistenceId);
+    repairer.abandon(persistenceId);
     // Snapshots go first: without their log they could be mistaken for those of a new one.
     trash.take(directory.snapshots().resolve(LogFolderNames.encode(persistenceId)));
     logs.remove(persistenceId, () -> trash.take(logs.folder(persistenceId)));
@@ -275,7 +281,7 @@ public final class LocalStorage implements Extension {
   private void forget(String persistenceId) {
     states.forget(persistenceId);
     for (JournalWriterPool each : writers.values()) {
-      each.all().forEach(it -> it.run(Executors.callable(it.commit()::retireAhead)));
+      each.all().forEach(writer -> writer.run(Executors.callable(writer.commit()::retireAhead)));
     }
   }
 
@@ -289,13 +295,13 @@ public final class LocalStorage implements Extension {
     quarantine.keep(LogFolderNames.encode(persistenceId));
   }
 
-  /** The persistence IDs with a damaged log in the separate folder. */
-  public List<String> quarantineLog() throws IOException {
+  /** The persistence IDs whose damaged logs {@link #quarantineLog} has moved aside. */
+  public List<String> quarantinedLogs() throws IOException {
     return LogFolderNames.list(directory.quarantine());
   }
 
-  public ReplicaLogRepairer mender() {
-    return mender;
+  public ReplicaLogRepairer repairer() {
+    return repairer;
   }
 
   public SegmentLogRegistry logs() {
@@ -331,35 +337,37 @@ public final class LocalStorage implements Extension {
    * @param name a unique name, also used for the writer's write-ahead files
    */
   private JournalWriter writer(String name, FlushPolicy policy) {
-    WriteAheadLog ahead = null;
+    WriteAheadLog writeAhead = null;
     if (policy == FlushPolicy.EACH_COMMIT) {
       Path files = directory.ahead().resolve(LogFolderNames.encode(name));
-      ahead = new WriteAheadLog(files, settings.writeAheadBytes(), threads.settling());
-      ahead.reportTo(failures);
+      writeAhead = new WriteAheadLog(files, settings.writeAheadBytes(), threads.settling());
+      writeAhead.reportTo(failures);
     }
-    GroupCommit commit = new GroupCommit(logs, buffers, policy, ahead, unforced::add, counters);
-    return new JournalWriter(supervisor, name, commit, settings.queue());
+    GroupCommit commit =
+        new GroupCommit(logs, buffers, policy, writeAhead, unflushedLogs::add, counters);
+    return new JournalWriter(fatalFailures, name, commit, settings.queue());
   }
 
   /** Sets the listener for damage that the scrub finds. Replaces the previous listener. */
   public void onDamage(DamageListener listener) {
-    damages = listener;
+    damageListener = listener;
   }
 
-  private void expire() {
+  private void expireWaitingWrites() {
     long now = System.nanoTime();
-    writers.values().forEach(it -> it.all().forEach(writer -> writer.expireHeld(now)));
+    writers.values().forEach(pool -> pool.all().forEach(writer -> writer.expireHeld(now)));
   }
 
   private void close() {
     boolean clean = false;
-    scrub.stop();
+    scrubber.stop();
     try {
-      mender.close();
+      repairer.close();
       for (JournalWriterPool each : writers.values()) {
         each.close();
       }
       threads.close();
+      // A crashed process may have left unflushed writes in logs that this one never opened.
       if (!directory.wasFlushedBefore()) {
         logs.openAll();
       }

@@ -17,11 +17,12 @@ import java.util.OptionalInt;
 /**
  * The settings below {@code tidemark.storage}; {@code reference.conf} explains each of them.
  *
- * @param temporary whether the storage is a new folder in the directory, which ends with the system
+ * @param temporary whether the storage is a new folder in the directory, which is deleted when the
+ *     actor system terminates
  * @param brokerId {@code tidemark.broker.id}, empty when it is not set
  * @param minFreeBytes free disk space that producers must not use
  * @param writeBufferBytes size of the write buffer pool
- * @param scrubInterval time in which the scrub reads every file once
+ * @param scrubInterval time in which the background check for damage reads every file once
  * @param writeAheadBytes size of each write-ahead file; each writer has two
  */
 record StorageSettings(

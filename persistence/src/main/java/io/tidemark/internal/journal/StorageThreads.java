@@ -7,11 +7,15 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The background threads beside the writers.
+ * The background threads of {@link LocalStorage}. Each kind of work has its own thread, so that a
+ * long flush delays neither the journal's writer threads nor the detection of a full or hanging
+ * disk.
  *
  * @param background does disk work that writers should not wait for
- * @param settling flushes the segments of write-ahead files: thousands of logs, one by one
- * @param watching checks the disk; must keep running while the disk hangs
+ * @param settling flushes the logs whose writes are in a write-ahead file, possibly thousands, so
+ *     that the file can be reused
+ * @param watching checks the free space and times out waiting writes; must keep running while the
+ *     disk hangs
  */
 record StorageThreads(
     ScheduledExecutorService background,

@@ -10,7 +10,11 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The folder in which a node without storage keeps its copy of the metadata. */
+/**
+ * Creates and deletes the temporary storage directory of a node with {@code tidemark.broker.storage
+ * = off}. Such a node hosts no partitions, but still needs files for its copy of the cluster's
+ * metadata log while it runs.
+ */
 final class TemporaryDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(TemporaryDirectory.class);
 

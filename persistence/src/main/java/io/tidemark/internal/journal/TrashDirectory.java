@@ -23,7 +23,7 @@ final class TrashDirectory {
     this.directory = directory;
     this.deletions = deletions;
     DurableFiles.list(directory).stream()
-        .filter(it -> it.toString().endsWith(SUFFIX))
+        .filter(folder -> folder.toString().endsWith(SUFFIX))
         .forEach(deletions::delete);
   }
 

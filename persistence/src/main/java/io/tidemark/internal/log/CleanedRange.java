@@ -3,8 +3,15 @@ package io.tidemark.internal.log;
 import java.nio.ByteBuffer;
 
 /**
- * The result of a cleaning pass. Invariant: {@code firstDirty} ≤ {@code end} ≤ {@code
- * highWatermark}.
+ * Describes which offsets of a replica's log the last compaction pass has covered, and which
+ * tombstones it left to expire. The next pass continues from this result.
+ *
+ * <p>A pass removes a record because a later record supersedes it. The compacted log is therefore
+ * only valid together with all records below the <em>cleaned high watermark</em>, which was the
+ * pass's limit for committed records. A log that is truncated below that offset has to be fetched
+ * again.
+ *
+ * <p>Invariant: {@code firstDirty} ≤ {@code end} ≤ {@code highWatermark}.
  *
  * @param start the log's start offset when the pass read it
  * @param end the cleaned batches cover all offsets from {@code start} to this one

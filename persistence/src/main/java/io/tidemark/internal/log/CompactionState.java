@@ -9,16 +9,22 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /**
- * The cleaned part of a log, and the pass that writes its successor. Immutable.
+ * The part of a {@link LogState} that locates the log's compacted (cleaned) batches, and tracks the
+ * compaction pass in progress. It is immutable.
  *
- * <p>Invariant: reads see the result of one whole pass, never a part of it.
+ * <p>Compaction does not rewrite files in place. A pass appends the surviving batches to the
+ * journal as new events, and its last event switches reads over to them. The events with the old
+ * batches can then be deleted.
  *
- * @param layout the cleaned batches, with one span for each event
- * @param began sequence number of the event that began the pass of this part; 0 for none
- * @param pass sequence number of the event that completed that pass or began a copy; 0 for none
+ * <p>Invariant: reads see the result of a completed pass, never a partial one, even after a crash.
+ *
+ * @param layout the index of the compacted batches, with one entry for each event
+ * @param began sequence number of the event that began the last completed pass; 0 for none
+ * @param pass sequence number of the event that completed that pass or began copying another
+ *     replica's compacted log; 0 for none
  * @param running null while no pass runs
- * @param lastEvent sequence number of the cleaner's last event. The next append begins a new span,
- *     so that no read steps over the events of a pass
+ * @param lastEvent sequence number of the cleaner's last event. The next append begins a new index
+ *     entry, so that reads need not scan the pass's events
  * @param deadBytes size of the cleaned batches that no read needs any more
  */
 public record CompactionState(
@@ -66,7 +72,7 @@ public record CompactionState(
   /** Returns whether the cleaned part or the running pass has an event in this inclusive range. */
   public boolean needsEventIn(long first, long last) {
     return LongStream.of(began, pass, running == null ? 0 : running.began())
-            .anyMatch(it -> first <= it && it <= last)
+            .anyMatch(sequenceNr -> first <= sequenceNr && sequenceNr <= last)
         || layout.index().beginsSpanIn(first, last)
         || running != null && running.written().index().beginsSpanIn(first, last);
   }

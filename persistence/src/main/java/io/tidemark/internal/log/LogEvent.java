@@ -8,7 +8,12 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
 
-/** An event in a log's history. {@link LogState} is the result of applying all events. */
+/**
+ * A change to one replica's log, such as an append, a truncation or the start of a leader epoch, as
+ * it is persisted in the node's local journal. The record batches themselves are stored inside
+ * these events. Applying all events in order yields the {@link LogState}, which takes the place of
+ * Kafka's separate checkpoint files.
+ */
 public sealed interface LogEvent {
 
   /**
@@ -61,7 +66,8 @@ public sealed interface LogEvent {
   /**
    * All records were removed. The log is empty and starts again at {@code startOffset}.
    *
-   * @param cleanedHighWatermark that of the cleaned log which this log now copies; 0 for none
+   * @param cleanedHighWatermark the {@link CleanedRange#highWatermark} of the compacted log that
+   *     this log now copies; 0 for none
    * @param tombstonesRemovedBelow the same log's {@link CleanedRange#tombstonesRemovedBelow}
    */
   record LogRestarted(long startOffset, long cleanedHighWatermark, long tombstonesRemovedBelow)
@@ -104,9 +110,10 @@ public sealed interface LogEvent {
   record ProducersLearned(EarlierProducers earlier) implements LogEvent {}
 
   /**
-   * The replica has run for another hour. Counted hours survive restarts and wrong clocks.
+   * The replica has run for another hour. Idle producers expire by the count of these events, which
+   * survives restarts and does not depend on the wall clock.
    *
-   * @param forgets whether the producers go that have been silent for a day
+   * @param forgets whether to forget the producers that have not written for a day
    */
   record ProducersAged(long highWatermark, boolean forgets) implements LogEvent {}
 

@@ -46,7 +46,10 @@ public final class LogEventCodec {
   private static final byte CLEANED = 12;
   private static final byte CLEANING_STOPPED = 13;
 
-  /** A kind of its own, because an older release must not take a half copy for a whole log. */
+  /**
+   * Distinct from {@code RESTARTED}, so that an older release cannot mistake a partly copied
+   * compacted log for a complete one.
+   */
   private static final byte COPY_STARTED = 14;
 
   private static final byte LOCAL_START_ADVANCED = 15;
@@ -90,47 +93,64 @@ public final class LogEventCodec {
   public static void encode(LogEvent event, ByteBuffer out) {
     out.put(VERSION);
     if (event instanceof BatchesAppended e) {
-      put(out, APPENDED, e, (f, it) -> f.putLong(it.highWatermark()).putLong(it.appendedAt()));
+      put(
+          out,
+          APPENDED,
+          e,
+          (buffer, value) -> buffer.putLong(value.highWatermark()).putLong(value.appendedAt()));
       out.put(e.batches().duplicate());
     } else if (event instanceof LeaderEpochStarted e) {
-      put(out, EPOCH_STARTED, e, (f, it) -> f.putInt(it.epoch()).putLong(it.startOffset()));
+      put(
+          out,
+          EPOCH_STARTED,
+          e,
+          (buffer, value) -> buffer.putInt(value.epoch()).putLong(value.startOffset()));
     } else if (event instanceof LogTruncated e) {
-      put(out, TRUNCATED, e, (f, it) -> f.putLong(it.endOffset()));
+      put(out, TRUNCATED, e, (buffer, value) -> buffer.putLong(value.endOffset()));
     } else if (event instanceof LogEvent.CleaningStarted e) {
-      put(out, CLEANING_STARTED, e, (f, it) -> f.put((byte) (it.erases() ? 1 : 0)));
+      put(out, CLEANING_STARTED, e, (buffer, value) -> buffer.put((byte) (value.erases() ? 1 : 0)));
     } else if (event instanceof LogEvent.CleaningStopped e) {
-      put(out, CLEANING_STOPPED, e, (f, it) -> {});
+      put(out, CLEANING_STOPPED, e, (buffer, value) -> {});
     } else if (event instanceof BatchesCleaned e) {
       put(out, CLEANED, e, LogEventCodec::putCleaned);
       out.put(e.content().buffer().duplicate());
     } else if (event instanceof LogRestarted e && e.cleanedHighWatermark() > 0) {
       put(out, COPY_STARTED, e, LogEventCodec::putCopy);
     } else if (event instanceof LogRestarted e) {
-      put(out, RESTARTED, e, (f, it) -> f.putLong(it.startOffset()));
+      put(out, RESTARTED, e, (buffer, value) -> buffer.putLong(value.startOffset()));
     } else if (event instanceof HighWatermarkCheckpointed e) {
-      put(out, HW_CHECKPOINTED, e, (f, it) -> f.putLong(it.highWatermark()));
+      put(out, HW_CHECKPOINTED, e, (buffer, value) -> buffer.putLong(value.highWatermark()));
     } else if (event instanceof LogStartAdvanced e) {
-      put(out, START_ADVANCED, e, (f, it) -> f.putLong(it.startOffset()));
+      put(out, START_ADVANCED, e, (buffer, value) -> buffer.putLong(value.startOffset()));
     } else if (event instanceof LogEvent.LocalStartAdvanced e) {
-      put(out, LOCAL_START_ADVANCED, e, (f, it) -> f.putLong(it.localStartOffset()));
+      put(
+          out,
+          LOCAL_START_ADVANCED,
+          e,
+          (buffer, value) -> buffer.putLong(value.localStartOffset()));
     } else if (event instanceof RemotePartInstalled e) {
       put(out, REMOTE_PART_INSTALLED, e, LogEventCodec::putInstalled);
     } else if (event instanceof LogEvent.ProducersLearned e) {
-      put(out, PRODUCERS_LEARNED, e, (f, it) -> f.put(it.earlier().bytes()));
+      put(out, PRODUCERS_LEARNED, e, (buffer, value) -> buffer.put(value.earlier().bytes()));
     } else if (event instanceof LogEvent.ProducersAged e) {
       put(
           out,
           PRODUCERS_AGED,
           e,
-          (f, it) -> f.putLong(it.highWatermark()).put((byte) (it.forgets() ? 1 : 0)));
+          (buffer, value) ->
+              buffer.putLong(value.highWatermark()).put((byte) (value.forgets() ? 1 : 0)));
     } else if (event instanceof VoteRecorded e) {
-      put(out, VOTED, e, (f, it) -> putVote(f, it.vote()));
+      put(out, VOTED, e, (buffer, value) -> putVote(buffer, value.vote()));
     } else if (event instanceof VotersRecorded e) {
-      put(out, VOTERS, e, (f, it) -> VoterCodec.putVoters(f, it.voters()));
+      put(out, VOTERS, e, (buffer, value) -> VoterCodec.putVoters(buffer, value.voters()));
     } else if (event instanceof SnapshotTaken e) {
-      put(out, SNAPSHOT_TAKEN, e, (f, it) -> it.snapshot().put(f.putLong(it.startOffset())));
+      put(
+          out,
+          SNAPSHOT_TAKEN,
+          e,
+          (buffer, value) -> value.snapshot().put(buffer.putLong(value.startOffset())));
     } else if (event instanceof SnapshotInstalled e) {
-      put(out, SNAPSHOT_INSTALLED, e, (f, it) -> it.snapshot().put(f));
+      put(out, SNAPSHOT_INSTALLED, e, (buffer, value) -> value.snapshot().put(buffer));
     } else {
       throw new IllegalArgumentException("no format for " + event);
     }
@@ -240,11 +260,11 @@ public final class LogEventCodec {
     ExtensibleFields.write(
         out,
         vote,
-        (f, it) -> {
-          f.putInt(it.epoch()).putInt(it.leaderId()).putInt(it.votedFor());
-          f.put((byte) (it.votedDirectory() == null ? 0 : 1));
-          if (it.votedDirectory() != null) {
-            VoterCodec.putUuid(f, it.votedDirectory());
+        (buffer, value) -> {
+          buffer.putInt(value.epoch()).putInt(value.leaderId()).putInt(value.votedFor());
+          buffer.put((byte) (value.votedDirectory() == null ? 0 : 1));
+          if (value.votedDirectory() != null) {
+            VoterCodec.putUuid(buffer, value.votedDirectory());
           }
         });
   }
@@ -252,8 +272,11 @@ public final class LogEventCodec {
   static QuorumVote getVote(ByteBuffer in) {
     return ExtensibleFields.read(
         in,
-        f ->
+        buffer ->
             new QuorumVote(
-                f.getInt(), f.getInt(), f.getInt(), f.get() == 0 ? null : VoterCodec.getUuid(f)));
+                buffer.getInt(),
+                buffer.getInt(),
+                buffer.getInt(),
+                buffer.get() == 0 ? null : VoterCodec.getUuid(buffer)));
   }
 }

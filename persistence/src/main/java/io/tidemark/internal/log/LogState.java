@@ -22,11 +22,15 @@ import io.tidemark.internal.record.RecordBatch;
 import java.util.List;
 
 /**
- * All facts about a log that are known without reading its records. It is the result of applying
- * its {@link LogEvent}s.
+ * The event-sourced state of one replica's log: its offsets, leader epochs, producers and
+ * transactions, and an index of where its batches are in the journal. It results from applying the
+ * log's {@link LogEvent}s, and contains everything that replication needs to make decisions without
+ * reading the disk.
  *
- * <p>Immutable, and cheap to append to. Invariants: start ≤ local start ≤ high watermark ≤ end;
- * epochs and index points lie within [start, end].
+ * <p>The state is immutable, so other threads can use it to read records while the log changes.
+ *
+ * <p>Invariant: {@code startOffset} ≤ {@code localStartOffset} ≤ {@code highWatermark} ≤ {@code
+ * endOffset}.
  *
  * @param sequenceNr the number of events so far, which is the last sequence number in the journal
  * @param startOffset the first offset that readers can fetch
@@ -34,7 +38,7 @@ import java.util.List;
  * @param highWatermark the last high watermark checkpoint, which may be older than the newest known
  *     high watermark
  * @param bytes total size of all batches that were ever appended
- * @param layout the appended batches that no cleaning pass has replaced
+ * @param layout the index of the batches that compaction has not rewritten
  * @param localStartOffset records below it are only in the object store; at least the start
  */
 public record LogState(
@@ -149,7 +153,9 @@ public record LogState(
     return endOffset < cleaning.highWatermark();
   }
 
-  /** Returns whether files may contain removed records that only another sweep can erase. */
+  /**
+   * Returns whether files may contain removed records that only another compaction pass can erase.
+   */
   public boolean hasResidue() {
     return startOffset > cleaning.range().start() || layout.hasDeadBatchesAround(cleaning.began());
   }

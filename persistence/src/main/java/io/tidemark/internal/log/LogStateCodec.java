@@ -22,7 +22,10 @@ import java.util.List;
  * big-endian.
  */
 public final class LogStateCodec {
-  /** For a log with a remote part. An older release would look for it on the disk. */
+  /**
+   * The version for a log with records in the object store, which an older release would wrongly
+   * look for on disk.
+   */
   private static final byte VERSION = 3;
 
   /** For a log that has had a cleaning pass. An older release would skip its cleaned part. */
@@ -171,23 +174,27 @@ public final class LogStateCodec {
       NewerFormatException.check("log snapshot", version, VERSION);
       return ExtensibleFields.read(
           in,
-          f ->
+          fields ->
               new LogState(
-                      f.getLong(),
-                      f.getLong(),
-                      f.getLong(),
-                      f.getLong(),
-                      f.getLong(),
-                      EpochsAndProducersCodec.epochs(f),
-                      EpochsAndProducersCodec.producers(f),
-                      quorum(f),
-                      layout(f),
+                      fields.getLong(),
+                      fields.getLong(),
+                      fields.getLong(),
+                      fields.getLong(),
+                      fields.getLong(),
+                      EpochsAndProducersCodec.epochs(fields),
+                      EpochsAndProducersCodec.producers(fields),
+                      quorum(fields),
+                      layout(fields),
                       CompactionState.NONE)
-                  .with(f.hasRemaining() ? LogTransactionsCodec.get(f) : LogTransactions.NONE)
-                  .with(version >= CLEANED ? cleaning(f) : CompactionState.NONE)
-                  .withLocalStart(version == VERSION ? f.getLong() : 0)
-                  .with(f.hasRemaining() ? EarlierProducers.get(f) : EarlierProducers.NONE)
-                  .withProducerHours(hours(f)));
+                  .with(
+                      fields.hasRemaining()
+                          ? LogTransactionsCodec.get(fields)
+                          : LogTransactions.NONE)
+                  .with(version >= CLEANED ? cleaning(fields) : CompactionState.NONE)
+                  .withLocalStart(version == VERSION ? fields.getLong() : 0)
+                  .with(
+                      fields.hasRemaining() ? EarlierProducers.get(fields) : EarlierProducers.NONE)
+                  .withProducerHours(hours(fields)));
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("log snapshot ends too early", e);
     }

@@ -3,9 +3,10 @@ package io.tidemark.internal.log;
 import java.nio.ByteBuffer;
 
 /**
- * A serializer that knows the checksum of a large payload without reading all of it again, because
- * parts of it already have checksums. If these parts have been damaged in memory since, a later
- * read detects that like damage on the disk.
+ * Lets an Akka serializer supply the checksum of a serialized event to the journal. Record batches
+ * already carry checksums, and combining those is cheaper than reading a large event again. If a
+ * batch has been corrupted in memory since it was verified, a later read detects the mismatch just
+ * like damage on disk.
  */
 public interface PayloadChecksum {
   /**

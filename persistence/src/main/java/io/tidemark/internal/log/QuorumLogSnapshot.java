@@ -5,13 +5,15 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The state of a quorum's log at an offset, which replaces all records before it (KIP-630).
+ * A snapshot of the controller quorum's metadata log, which stands in for all records below an
+ * offset (KIP-630). It allows these records to be deleted, and is sent to members that have fallen
+ * behind the start of the log.
  *
  * @param endOffset the content covers all records below this offset
  * @param epoch the leader epoch of the last record that it covers
  * @param voters the voters according to these records
- * @param content the state that the application built from the records, as record batches; must
- *     never be written to
+ * @param content the state that was built from the records, as record batches; must never be
+ *     written to
  */
 public record QuorumLogSnapshot(long endOffset, int epoch, List<Voter> voters, ByteBuffer content) {
   public static final QuorumLogSnapshot NONE =
@@ -29,10 +31,10 @@ public record QuorumLogSnapshot(long endOffset, int epoch, List<Voter> voters, B
     ExtensibleFields.write(
         out,
         this,
-        (f, it) -> {
-          f.putLong(it.endOffset).putInt(it.epoch);
-          VoterCodec.putVoters(f, it.voters);
-          f.putInt(it.content.remaining()).put(it.content.duplicate());
+        (fields, snapshot) -> {
+          fields.putLong(snapshot.endOffset).putInt(snapshot.epoch);
+          VoterCodec.putVoters(fields, snapshot.voters);
+          fields.putInt(snapshot.content.remaining()).put(snapshot.content.duplicate());
         });
   }
 
@@ -40,7 +42,12 @@ public record QuorumLogSnapshot(long endOffset, int epoch, List<Voter> voters, B
   static QuorumLogSnapshot get(ByteBuffer in) {
     return ExtensibleFields.read(
         in,
-        f -> new QuorumLogSnapshot(f.getLong(), f.getInt(), VoterCodec.getVoters(f), contentIn(f)));
+        fields ->
+            new QuorumLogSnapshot(
+                fields.getLong(),
+                fields.getInt(),
+                VoterCodec.getVoters(fields),
+                contentIn(fields)));
   }
 
   private static ByteBuffer contentIn(ByteBuffer in) {

@@ -3,7 +3,10 @@ package io.tidemark.internal.log;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
 
 /**
- * Facts about a quorum member's log that its records do not contain.
+ * The part of a {@link LogState} that only the controller quorum's Raft log uses: this member's
+ * vote, the set of voters, and the latest metadata snapshot. It is persisted with the log so that,
+ * for example, a restarted member cannot vote twice in one epoch. Partitions' logs have {@link
+ * #NONE}.
  *
  * @param vote never changes when records are truncated or deleted
  * @param startEpoch the leader epoch of the record before the log's start; −1 when there is none

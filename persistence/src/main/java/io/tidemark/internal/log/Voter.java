@@ -3,7 +3,9 @@ package io.tidemark.internal.log;
 import java.util.UUID;
 
 /**
- * A voter of a quorum. The same ID with another directory is a different voter (KIP-853).
+ * A voting member of the controller quorum, identified by its node ID and the ID of its storage
+ * directory (KIP-853). A node whose disk was replaced counts as a different voter, because it has
+ * lost its votes and its log.
  *
  * @param address {@code host:port} of its actor system
  */

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** Encodes the voters of a quorum, for events, snapshots and control records. */
+/** Encodes the voters of the controller quorum, for events, snapshots and control records. */
 final class VoterCodec {
   private VoterCodec() {}
 
@@ -24,10 +24,10 @@ final class VoterCodec {
       ExtensibleFields.write(
           out,
           voter,
-          (f, it) -> {
-            byte[] address = it.address().getBytes(StandardCharsets.UTF_8);
-            putUuid(f.putInt(it.id()), it.directoryId());
-            f.putInt(address.length).put(address);
+          (fields, encoded) -> {
+            byte[] address = encoded.address().getBytes(StandardCharsets.UTF_8);
+            putUuid(fields.putInt(encoded.id()), encoded.directoryId());
+            fields.putInt(address.length).put(address);
           });
     }
   }

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The voters of a quorum, as its log changes them (KIP-853). A voter set is valid as soon as its
- * record is in the log, even before it is committed. If that record is truncated, the previous set
- * is valid again.
+ * Tracks the voting members of the controller quorum, which are changed by control records in the
+ * quorum's own log (KIP-853). A voter set is valid as soon as its record is in the log, even before
+ * it is committed. If that record is truncated, the previous set is valid again.
  *
  * @param entries voter sets by rising offset; of the sets that are certainly committed, only the
  *     last one is kept

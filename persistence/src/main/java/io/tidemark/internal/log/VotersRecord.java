@@ -7,7 +7,10 @@ import io.tidemark.internal.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** The control record that changes a quorum's voters (KIP-853). */
+/**
+ * Writes and reads the control record with which the controller quorum changes its voting members
+ * (KIP-853). Each record in the metadata log lists the complete new set of voters.
+ */
 public final class VotersRecord {
   /** Kafka's control record type of a voter set. */
   private static final short TYPE = 6;

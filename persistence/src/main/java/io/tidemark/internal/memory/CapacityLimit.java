@@ -2,7 +2,11 @@ package io.tidemark.internal.memory;
 
 import java.util.Locale;
 
-/** A limit of stored things. Their holders report it through {@code MemoryAccount.report}. */
+/**
+ * Names the things of which Tidemark stores only a limited amount, such as client sessions or
+ * consumer groups. Components report how close they are to each limit through {@code
+ * MemoryAccount.report}, so that metrics can warn an operator before requests are rejected.
+ */
 public enum CapacityLimit {
   SESSIONS,
   OUTBOXES,

@@ -5,7 +5,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/** The bytes that one holder has of a {@code MemoryBudget}. Thread-safe, and it never waits. */
+/**
+ * Counts the heap that one component, such as a partition's cache, uses of the node's {@code
+ * MemoryBudget}, and tells the component whether it may take more or should release some.
+ *
+ * <p>Each account draws on a shared pool and has an owner, such as a topic. An owner's accounts
+ * together may take at most 8/9 of what the other owners leave, so that one topic cannot exhaust
+ * the pool. The limit is advisory: {@link #add} always succeeds. This class is thread-safe, and
+ * never waits for memory.
+ */
 public final class MemoryAccount {
   /**
    * An owner may hold this many times what is still free (Choudhury and Hahne's dynamic threshold).
@@ -13,16 +21,19 @@ public final class MemoryAccount {
    */
   private static final int TIMES_FREE = 8;
 
-  /** A use gets this fraction of its part even of a full pool, so that clients can still work. */
+  /**
+   * A category with its own limit gets this fraction of that limit even if the pool is full, so
+   * that clients can still work.
+   */
   private static final int ASSURED_FRACTION = 8;
 
   final MemoryCategory use;
   final String owner;
-  private final AtomicLong ofOwner;
+  private final AtomicLong ownerBytes;
   private final MemoryPool pool;
 
-  /** What its use may take of the pool; null for all. */
-  private final MemoryPool part;
+  /** The category's own limit within the pool; null if it may use the whole pool. */
+  private final MemoryPool categoryPool;
 
   private final Map<CapacityLimit, Double> reports = new ConcurrentHashMap<>();
   private final Consumer<MemoryAccount> onClose;
@@ -32,33 +43,33 @@ public final class MemoryAccount {
   MemoryAccount(
       MemoryCategory use,
       String owner,
-      AtomicLong ofOwner,
+      AtomicLong ownerBytes,
       MemoryPool pool,
-      MemoryPool part,
+      MemoryPool categoryPool,
       Consumer<MemoryAccount> onClose) {
     this.use = use;
     this.owner = owner;
-    this.ofOwner = ofOwner;
+    this.ownerBytes = ownerBytes;
     this.pool = pool;
-    this.part = part;
+    this.categoryPool = categoryPool;
     this.onClose = onClose;
     narrowest().accounts().incrementAndGet();
   }
 
   /** Returns whether its owner may take this much more. It reserves nothing. */
   public boolean hasRoom(long more) {
-    if (part == null) {
+    if (categoryPool == null) {
       return fits(pool, more);
     }
-    return (part.used().get() + more) * ASSURED_FRACTION <= part.limit().getAsLong()
-        || (fits(part, more) && fits(pool, more));
+    return (categoryPool.used().get() + more) * ASSURED_FRACTION <= categoryPool.limit().getAsLong()
+        || (fits(categoryPool, more) && fits(pool, more));
   }
 
   private boolean fits(MemoryPool into, long more) {
-    return ofOwner.get() + more <= TIMES_FREE * (into.free() - more);
+    return ownerBytes.get() + more <= TIMES_FREE * (into.free() - more);
   }
 
-  /** Returns whether over half of the pool, or of its use's part, is taken. */
+  /** Returns whether over half of the pool, or of the category's own limit, is taken. */
   public boolean isScarce() {
     return pool.usedRatio() > 0.5 || narrowest().usedRatio() > 0.5;
   }
@@ -72,33 +83,37 @@ public final class MemoryAccount {
     return reports.getOrDefault(limit, 0.0);
   }
 
-  /** The same, but work of any size may run alone. */
+  /**
+   * Like {@link #hasRoom}, but an empty pool admits any size, so that oversized work is not refused
+   * forever.
+   */
   public boolean admits(long more) {
     return hasRoom(more) || pool.used().get() == 0;
   }
 
   /**
    * Returns whether this holder should give memory back. If all do so, the large ones end with
-   * equal shares. A small one never has to. If its use has a part, other uses do not count.
+   * equal shares. A small one never has to. If its category has its own limit, other categories do
+   * not count.
    */
   public boolean isAboveShare() {
-    MemoryPool of = narrowest();
-    return bytes > TIMES_FREE * of.free()
-        && bytes * TIMES_FREE * of.accounts().get() > of.limit().getAsLong();
+    MemoryPool limiting = narrowest();
+    return bytes > TIMES_FREE * limiting.free()
+        && bytes * TIMES_FREE * limiting.accounts().get() > limiting.limit().getAsLong();
   }
 
   private MemoryPool narrowest() {
-    return part == null ? pool : part;
+    return categoryPool == null ? pool : categoryPool;
   }
 
   /** Counts also beyond the limit, since a replica must apply what is committed. */
   public synchronized void add(long change) {
     if (change != 0 && !isClosed) {
       bytes += change;
-      ofOwner.addAndGet(change);
+      ownerBytes.addAndGet(change);
       pool.used().addAndGet(change);
-      if (part != null) {
-        part.used().addAndGet(change);
+      if (categoryPool != null) {
+        categoryPool.used().addAndGet(change);
       }
     }
   }
@@ -111,7 +126,7 @@ public final class MemoryAccount {
     return bytes;
   }
 
-  /** Of the whole pool, now. */
+  /** The current limit of the whole pool, in bytes. */
   public long limit() {
     return pool.limit().getAsLong();
   }
@@ -123,7 +138,7 @@ public final class MemoryAccount {
         .formatted(
             use.label(),
             owner,
-            ofOwner.get() >> 10,
+            ownerBytes.get() >> 10,
             full.used().get() >> 10,
             full.limit().getAsLong() >> 10);
   }

@@ -10,8 +10,12 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * Starts work in its order, when there is memory for it. One piece may always run, so no queue
- * waits for another one. Callers bound how many wait. Thread-safe.
+ * Applies backpressure by delaying asynchronous tasks until a {@link MemoryAccount} has room for
+ * the bytes that they need. Tasks are admitted in the order of submission.
+ *
+ * <p>If none of this queue's tasks is running, the next one starts regardless of its size, so other
+ * users of the memory cannot starve the queue. Callers must limit the number of waiting tasks. This
+ * class is thread-safe.
  */
 public final class MemoryAdmissionQueue {
   private record Waiting(long bytes, CompletableFuture<Void> turn) {}
@@ -32,10 +36,10 @@ public final class MemoryAdmissionQueue {
   /** Counts the bytes until the work's stage has completed. */
   public <T> CompletionStage<T> run(long bytes, Supplier<CompletionStage<T>> work) {
     return turn(bytes)
-        .thenCompose(it -> work.get())
+        .thenCompose(admitted -> work.get())
         .whenComplete(
             (result, failure) ->
-                free(bytes).forEach(it -> executor.execute(() -> it.complete(null))));
+                free(bytes).forEach(turn -> executor.execute(() -> turn.complete(null))));
   }
 
   private synchronized CompletionStage<Void> turn(long bytes) {

@@ -10,8 +10,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Tidemark's share of a node's heap, in bytes. It only counts: the holder of a {@link
- * MemoryAccount} asks before it takes more, and then evicts, waits or refuses. Thread-safe.
+ * Divides the heap that Tidemark may use on a node ({@code tidemark.memory}) among its components,
+ * so that load cannot exhaust the JVM that it shares with the application. Resident data, such as
+ * indexes that cannot be evicted, may take up to 60%. Caches and buffers get fixed percentages of
+ * whatever that data leaves ({@link MemoryCategory}).
+ *
+ * <p>The budget only does the accounting. A component asks its {@link MemoryAccount} before
+ * allocating, and evicts, waits or rejects the request if there is no room. This class is
+ * thread-safe.
  */
 public final class MemoryBudget {
   private static final int RESIDENT_PERCENT = 60;
@@ -27,19 +33,20 @@ public final class MemoryBudget {
   private final long total;
 
   private final Map<MemoryCategory, MemoryPool> pools = new EnumMap<>(MemoryCategory.class);
-  private final Map<MemoryCategory, MemoryPool> parts = new EnumMap<>(MemoryCategory.class);
+  private final Map<MemoryCategory, MemoryPool> categoryPools = new EnumMap<>(MemoryCategory.class);
   private final Map<ShareId, Share> shares = new HashMap<>();
 
   public MemoryBudget(long total) {
     this.total = total;
-    long most = total * RESIDENT_PERCENT / 100;
-    MemoryPool resident = new MemoryPool(() -> most);
-    for (MemoryCategory use : MemoryCategory.values()) {
+    long residentLimit = total * RESIDENT_PERCENT / 100;
+    MemoryPool resident = new MemoryPool(() -> residentLimit);
+    for (MemoryCategory category : MemoryCategory.values()) {
       LongSupplier ofRest =
-          () -> (total - Math.min(most, resident.used().get())) * use.percent / 100;
-      pools.put(use, use.isResident() ? resident : new MemoryPool(ofRest));
-      if (use.percentOfPool() < 100) {
-        parts.put(use, new MemoryPool(() -> most * use.percentOfPool() / 100));
+          () -> (total - Math.min(residentLimit, resident.used().get())) * category.percent / 100;
+      pools.put(category, category.isResident() ? resident : new MemoryPool(ofRest));
+      if (category.percentOfPool() < 100) {
+        categoryPools.put(
+            category, new MemoryPool(() -> residentLimit * category.percentOfPool() / 100));
       }
     }
   }
@@ -52,10 +59,16 @@ public final class MemoryBudget {
   /**
    * @param owner a topic or a part of the node
    */
-  public synchronized MemoryAccount open(MemoryCategory use, String owner) {
-    Share share = shares.computeIfAbsent(new ShareId(use.pool(), owner), it -> new Share());
+  public synchronized MemoryAccount open(MemoryCategory category, String owner) {
+    Share share = shares.computeIfAbsent(new ShareId(category.pool(), owner), it -> new Share());
     MemoryAccount account =
-        new MemoryAccount(use, owner, share.bytes, pools.get(use), parts.get(use), this::closed);
+        new MemoryAccount(
+            category,
+            owner,
+            share.bytes,
+            pools.get(category),
+            categoryPools.get(category),
+            this::closed);
     share.accounts.add(account);
     return account;
   }
@@ -70,29 +83,31 @@ public final class MemoryBudget {
     return total;
   }
 
-  /** The limit of this use's pool now. It falls while the resident uses grow. */
-  public long limit(MemoryCategory use) {
-    return pools.get(use).limit().getAsLong();
+  /**
+   * The limit of this category's pool. For caches and buffers, it falls as the resident data grows.
+   */
+  public long limit(MemoryCategory category) {
+    return pools.get(category).limit().getAsLong();
   }
 
-  /** What this use's pool holds. */
-  public long used(MemoryCategory use) {
-    return pools.get(use).used().get();
+  /** The bytes in use in this category's pool. */
+  public long used(MemoryCategory category) {
+    return pools.get(category).used().get();
   }
 
-  /** The bytes of each owner for this use. */
-  public synchronized Map<String, Long> byOwner(MemoryCategory use) {
+  /** The bytes of each owner in this category. */
+  public synchronized Map<String, Long> byOwner(MemoryCategory category) {
     Map<String, Long> all = new TreeMap<>();
     shares.values().stream()
-        .flatMap(it -> it.accounts.stream())
-        .filter(it -> it.use == use)
-        .forEach(it -> all.merge(it.owner, it.bytes(), Long::sum));
+        .flatMap(share -> share.accounts.stream())
+        .filter(account -> account.use == category)
+        .forEach(account -> all.merge(account.owner, account.bytes(), Long::sum));
     return all;
   }
 
-  /** Of the resident pool, or of its fullest part. */
+  /** The used fraction of the resident pool or, if higher, of a category's own limit within it. */
   public double residentRatio() {
-    return parts.values().stream()
+    return categoryPools.values().stream()
         .mapToDouble(MemoryPool::usedRatio)
         .reduce(pools.get(MemoryCategory.INDEXES).usedRatio(), Math::max);
   }
@@ -100,8 +115,8 @@ public final class MemoryBudget {
   /** The highest report of an open account. */
   public synchronized double usedRatio(CapacityLimit limit) {
     return shares.values().stream()
-        .flatMap(it -> it.accounts.stream())
-        .mapToDouble(it -> it.reported(limit))
+        .flatMap(share -> share.accounts.stream())
+        .mapToDouble(account -> account.reported(limit))
         .max()
         .orElse(0);
   }

@@ -3,14 +3,17 @@ package io.tidemark.internal.memory;
 import java.util.Locale;
 
 /**
- * What memory is held for. Resident uses grow with the stored data, and cannot give memory back, so
- * they share one limit. The others divide what the resident ones leave.
+ * The purposes for which a node's {@code MemoryBudget} accounts heap memory.
+ *
+ * <p><em>Resident</em> categories, declared with 0 percent, hold data such as indexes that grows
+ * with what is stored and cannot be evicted. They share one limit. Each other category is a cache
+ * or a buffer, and gets the given percentage of the memory that the resident categories leave.
  */
 public enum MemoryCategory {
   /** The index of idempotency keys. */
   KEYS(0),
   TIMERS(0),
-  /** Where the last record of each machine and entity is. */
+  /** Where the last record of each state machine and entity is. */
   INDEXES(0),
   /** Stored replies for retries. */
   SESSIONS(0),
@@ -18,7 +21,7 @@ public enum MemoryCategory {
   PRODUCERS(0),
   /** Groups with their offsets, and transactional ids. */
   COORDINATORS(0),
-  /** The states of machines, which can be loaded again. */
+  /** The states of state machines, which can be loaded again. */
   MACHINES(20),
   /** Requests and answers at the ports for clients. */
   REQUESTS(20),
@@ -43,7 +46,8 @@ public enum MemoryCategory {
   }
 
   /**
-   * The most that it takes of its pool. What clients leave behind must not displace stored data.
+   * The percentage of its pool that this category may use. State about clients is capped, so that
+   * many short-lived clients cannot take the memory needed for indexes.
    */
   int percentOfPool() {
     return switch (this) {

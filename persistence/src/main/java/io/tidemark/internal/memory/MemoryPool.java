@@ -4,7 +4,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/** The accounts that count against one limit. */
+/**
+ * One limit within a node's memory budget, with the bytes in use and the number of {@code
+ * MemoryAccount}s that share it. The limit is computed on demand, because the pools for caches and
+ * buffers shrink as data that cannot be evicted grows.
+ */
 record MemoryPool(LongSupplier limit, AtomicLong used, AtomicInteger accounts) {
   MemoryPool(LongSupplier limit) {
     this(limit, new AtomicLong(), new AtomicInteger());

@@ -3,7 +3,10 @@ package io.tidemark.internal.metrics;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Records durations. For any number of threads; allocates nothing. */
+/**
+ * Records durations, such as those of disk flushes, for a {@link LatencyHistogram} in the node's
+ * metrics. It is thread-safe, and cheap enough to call for every request.
+ */
 public final class LatencyRecorder {
   private final LongAdder[] counts = new LongAdder[LatencyHistogram.BUCKETS];
   private final LongAdder sumNanos = new LongAdder();

@@ -4,7 +4,9 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Writes the header of a v2 batch in front of its records.
+ * Fills in the header and the checksum of a Kafka v2 record batch whose records are already in the
+ * buffer. It is shared by the code that builds new batches and the code that rewrites them for
+ * compaction.
  *
  * @param batch exactly the bytes of the batch, from position 0
  */

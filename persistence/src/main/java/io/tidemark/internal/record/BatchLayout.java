@@ -1,6 +1,9 @@
 package io.tidemark.internal.record;
 
-/** Positions of a batch's fields, relative to its first byte; big-endian. */
+/**
+ * The byte positions and flag bits of the header fields in Kafka's v2 record batch format.
+ * Positions are relative to the start of the batch, and fields are big-endian.
+ */
 final class BatchLayout {
   static final int BASE_OFFSET = 0;
   static final int LENGTH = 8;

@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Packs the records that survive a cleaning into new batches. Their offsets, timestamps, codec and
- * bytes do not change.
+ * Packs the records that survive log compaction into new batches, merging small remainders to save
+ * batch headers. The records keep their offsets, timestamps, content and compression codec.
  *
- * <p>Invariants: the new batches cover every offset of the old ones, each with its old leader
- * epoch. Only a marker is still transactional.
+ * <p>Invariant: the offset ranges of the new batches cover every offset of the old ones, with the
+ * same leader epochs, so a gap between batches always means lost data. Compaction keeps only
+ * committed records, so the transactional flag is cleared on all batches except commit and abort
+ * markers.
  */
 public final class BatchRewriter {
   /** The maximum number of offsets in one batch. */

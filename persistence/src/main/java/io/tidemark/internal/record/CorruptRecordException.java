@@ -3,7 +3,10 @@ package io.tidemark.internal.record;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
-/** Invalid or damaged bytes. The message names the place and the reason. */
+/**
+ * Thrown when bytes from a client, another node or the disk are not a valid record batch, for
+ * example because the checksum is wrong. The message gives the position or offset and the reason.
+ */
 public class CorruptRecordException extends TidemarkException {
   public CorruptRecordException(String message) {
     super(ErrorCode.CORRUPT_MESSAGE, message);

@@ -5,10 +5,11 @@ import java.nio.channels.FileChannel;
 import java.util.List;
 
 /**
- * Bytes of a file that never change. The kernel can send them to a socket without a copy.
+ * Refers to an immutable range of bytes in a log's file, so that a fetch response can be sent from
+ * the page cache to a socket without copying it through the heap.
  *
- * <p>A region does not keep its file open. So a slow reader cannot hold back the space of deleted
- * records.
+ * <p>A region does not keep its file open, so a slow consumer cannot prevent deleted files from
+ * freeing their space. Its transfer fails instead.
  */
 public record FileRegion(Source file, long position, int bytes) {
   /** Opens the file for one transfer. */

@@ -9,9 +9,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * A heap array that grows while it is written, with space for a header at the start. When it is
- * emptied, it keeps its array. When its array is given away, the next array begins with the same
- * size.
+ * The output buffer in which record batches are built. Unlike a {@code ByteArrayOutputStream}, it
+ * reserves space at the start for the batch header, which is written last, and can hand over its
+ * array without copying. The next array then starts at the size of the previous batch, to avoid
+ * repeated growth.
  */
 public final class GrowableByteArray extends OutputStream {
   /** The longest array that every JVM can allocate. */

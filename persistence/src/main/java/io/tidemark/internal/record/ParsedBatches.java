@@ -5,8 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Whole batches in one buffer, parsed at most once for all steps of an append. Two of them are
- * equal when their bytes are. Thread-safe.
+ * A buffer of complete record batches, together with a cached list of the individual batches. An
+ * append passes through several components that each need that list, and sharing it avoids parsing
+ * the buffer repeatedly. Instances are thread-safe, and equal if their bytes are equal.
  */
 public final class ParsedBatches {
   private final ByteBuffer buffer;

@@ -9,8 +9,12 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * The upper 23 bits of a producer ID are the number of the principal that got it. So each batch in
- * a log says whose it is, and no replica needs a table of owners. The lower 40 bits are unique.
+ * Embeds in a producer ID which authenticated user (principal) it was issued to. The upper 23 bits
+ * are a number assigned to the principal, and the lower 40 bits are unique.
+ *
+ * <p>Every replica can thus tell from a batch who owns its producer ID, without a lookup table.
+ * When a log has too many producers, it evicts those of the principal that has the most, so that
+ * one user cannot displace the producers of the others.
  */
 public final class ProducerIds {
   /** The principal's number of the application, of nodes, and of clients without a login. */

@@ -31,7 +31,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * A read-only view of one v2 batch in a buffer. It copies no bytes.
+ * A read-only view of one record batch in Kafka's v2 format, the unit in which records are
+ * produced, replicated and stored. It copies no bytes.
  *
  * <p>A view only guarantees that the header and the declared size fit into the buffer. Call {@link
  * #validate} before you trust the batch.

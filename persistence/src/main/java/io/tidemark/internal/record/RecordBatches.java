@@ -5,7 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;
 
-/** Sequences of whole batches, as sent over the network and as stored. */
+/**
+ * Splits, joins and trims buffers that contain consecutive record batches, as in produce requests
+ * and fetch responses. It also validates a producer's batches before the leader appends them, so
+ * that malformed or oversized records never enter the log.
+ */
 public final class RecordBatches {
   private static final int MAX_RATIO = 64;
   private static final int MAX_BYTES_BY_RATIO = 16 << 20;

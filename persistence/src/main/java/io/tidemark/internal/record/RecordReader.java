@@ -16,7 +16,10 @@ import java.util.List;
  * object.
  */
 public final class RecordReader {
-  /** Of a record that a producer writes. A header of 2 bytes takes about 100 in a reader's heap. */
+  /**
+   * The maximum number of headers in a produced record. It is limited because a header of 2 bytes
+   * takes about 100 in a reader's heap.
+   */
   public static final int MAX_HEADERS = 1_000;
 
   private static final int ABSENT = -1;
@@ -44,7 +47,10 @@ public final class RecordReader {
   private int headersAt;
   private int headerCount;
 
-  /** Of the last record whose headers were read. Records of a batch mostly have the same names. */
+  /**
+   * The headers that were read last. Their names are reused, because the records of a batch mostly
+   * have the same ones.
+   */
   private List<Header> lastHeaders = List.of();
 
   /**

@@ -44,8 +44,8 @@ public record TransactionMarker(
         record.key().slice().getShort(Short.BYTES) == COMMIT,
         record.value().slice().getInt(Short.BYTES),
         record.headers().stream()
-            .filter(it -> it.key().equals(NUMBER))
-            .mapToLong(it -> it.value().slice().getLong())
+            .filter(header -> header.key().equals(NUMBER))
+            .mapToLong(header -> header.value().slice().getLong())
             .findAny()
             .orElse(UNNUMBERED));
   }

@@ -10,8 +10,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Checks the names of all settings below {@code tidemark}. A name that is in no {@code
- * reference.conf} is probably a typing error.
+ * Rejects unknown settings below {@code tidemark} at startup, and suggests the closest known name.
+ * A name that appears in no {@code reference.conf} is probably a typo, which would otherwise
+ * silently leave the default in effect.
  */
 public final class SettingNameValidator {
   private static final String ROOT = "tidemark";
@@ -57,11 +58,12 @@ public final class SettingNameValidator {
           "tidemark.client", "tidemark-client",
           "tidemark.storage", "tidemark-persistence");
 
-  private static final String MERGE =
+  private static final String MERGE_HINT =
       "If you build a single jar, let the build merge all files named reference.conf";
 
   /** Blocks in which the application chooses the names. */
-  private static final List<String> FREE = List.of("event-adapters.", "event-adapter-bindings.");
+  private static final List<String> USER_DEFINED_BLOCKS =
+      List.of("event-adapters.", "event-adapter-bindings.");
 
   /** A name with this many or more different letters is not suggested as a correction. */
   private static final int NEAR = 4;
@@ -85,11 +87,11 @@ public final class SettingNameValidator {
         ConfigFactory.defaultReferenceUnresolved(SettingNameValidator.class.getClassLoader())
             .resolve();
     if (!reference.hasPath("tidemark.storage")) {
-      throw new IllegalArgumentException("Tidemark's reference.conf is missing. " + MERGE);
+      throw new IllegalArgumentException("Tidemark's reference.conf is missing. " + MERGE_HINT);
     }
     Set<String> known = new HashSet<>(REQUIRED);
     reference.getConfig(ROOT).entrySet().forEach(it -> known.add(ROOT + "." + it.getKey()));
-    Set<String> slips = new TreeSet<>();
+    Set<String> errors = new TreeSet<>();
     for (var entry : config.getConfig(ROOT).entrySet()) {
       String path = ROOT + "." + entry.getKey();
       boolean isKnown =
@@ -97,13 +99,13 @@ public final class SettingNameValidator {
               || isOfPlugin(path, reference)
               || System.getProperty(path) != null && closestMatch(path, known).isEmpty();
       if (!isKnown) {
-        slips.add(
+        errors.add(
             missingModule(path, reference)
                 .orElseGet(() -> path + " is not a setting" + closestMatch(path, known)));
       }
     }
-    if (!slips.isEmpty()) {
-      throw new IllegalArgumentException(String.join("; ", slips));
+    if (!errors.isEmpty()) {
+      throw new IllegalArgumentException(String.join("; ", errors));
     }
   }
 
@@ -113,18 +115,18 @@ public final class SettingNameValidator {
         .map(
             block ->
                 "The settings of %s need the dependency %s. %s"
-                    .formatted(block, MODULES.get(block), MERGE))
+                    .formatted(block, MODULES.get(block), MERGE_HINT))
         .findAny();
   }
 
   private static boolean isOfPlugin(String path, Config reference) {
     for (Plugins plugins : PLUGINS) {
       String rest = path.replaceFirst("^" + plugins.block(), "");
-      boolean isOne = !rest.equals(path);
-      if (isOne && FREE.stream().anyMatch(rest::startsWith)) {
+      boolean isInBlock = !rest.equals(path);
+      if (isInBlock && USER_DEFINED_BLOCKS.stream().anyMatch(rest::startsWith)) {
         return true;
       }
-      if (isOne && plugins.known().stream().anyMatch(it -> reference.hasPath(it + rest))) {
+      if (isInBlock && plugins.known().stream().anyMatch(it -> reference.hasPath(it + rest))) {
         return true;
       }
     }

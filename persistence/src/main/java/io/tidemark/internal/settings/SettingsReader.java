@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads settings. The error for an invalid setting names its path, its value and the allowed
- * values.
+ * Reads values from the HOCON configuration and checks their types and ranges, so that every
+ * invalid setting produces the same kind of error, with its path, its value and the allowed values.
  */
 public final class SettingsReader {
   private final Config config;

@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Reads the fields of a {@link FieldWriter}, and copies no bytes. Each method throws an {@link
+ * Decodes the variable-length integers, strings, byte sequences and lists that a {@link
+ * FieldWriter} has written. Fields have no names or tags, so they must be read in the order of
+ * writing. Byte sequences are returned as views without copying. Each method throws an {@link
  * IllegalArgumentException} if the input ends too early.
  */
 public final class FieldReader {
@@ -36,7 +38,7 @@ public final class FieldReader {
     throw new IllegalArgumentException("the bytes end inside a number");
   }
 
-  /** Four bytes, which are shorter than a number for a hash. */
+  /** Reads a four-byte integer, which is more compact for a hash than a variable-length one. */
   public int fixedInt() {
     return in.getInt(skip(fitting(Integer.BYTES)));
   }

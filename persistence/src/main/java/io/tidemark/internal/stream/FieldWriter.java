@@ -8,7 +8,12 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.function.BiConsumer;
 
-/** Writes numbers of variable length, and bytes after their length. See {@link FieldReader}. */
+/**
+ * Builds the compact binary values in Tidemark's own records and messages, such as those of
+ * entities and state machines. Integers have a variable length, and strings, byte sequences and
+ * lists are prefixed with their length. The buffer grows as needed, and {@link FieldReader} decodes
+ * it.
+ */
 public final class FieldWriter {
   private ByteBuffer out;
 

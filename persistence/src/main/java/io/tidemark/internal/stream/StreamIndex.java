@@ -9,11 +9,13 @@ import java.util.function.LongBinaryOperator;
 import java.util.function.ToIntFunction;
 
 /**
- * The heads of a partition's streams. It stores a salted 128-bit hash instead of each key, so an
- * entry has 32 bytes, and a write needs no read of the log. Not thread-safe.
+ * Maps each key in a partition, such as an entity's ID, to the offset and sequence number of the
+ * key's latest record ({@link StreamHead}). A replica uses it to check a write, and to find the
+ * key's history (its stream), without searching the log.
  *
- * <p>It is a table with linear probing. It grows by a quarter when it is 85 % full, so a stream
- * takes at most 48 bytes while it grows. It halves when it is a quarter full.
+ * <p>All keys have to fit in memory, so the index stores a salted 128-bit hash instead of each key,
+ * in a table with linear probing and 32 bytes per slot. The table grows by a quarter when it is 85%
+ * full, and halves when it is less than a quarter full. This class is not thread-safe.
  */
 public final class StreamIndex {
   /** The longs of an entry: two of the hash, the number, and the offset + 1. All 0 when free. */

@@ -12,10 +12,13 @@ import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * A replica's index at an offset, so that a restart reads only the log after it. It is a cache: if
- * it is damaged or does not fit the log, the replica reads the whole log.
+ * A saved copy of a replica's {@link StreamIndex}, which locates the latest record of each key.
+ * After a restart, the replica only has to read the records that were written after the checkpoint.
+ * It is only a cache: if it is damaged or does not match the log, the index is rebuilt from the
+ * whole log.
  *
- * @param rest the other state of the replica, with the offset. Its runtime checks that it fits
+ * @param rest the caller's other serialized state, including the log offset of the checkpoint. The
+ *     caller checks it against the log
  */
 @SuppressWarnings("ArrayRecordComponent") // Checkpoints are never compared.
 public record StreamIndexCheckpoint(StreamIndex index, byte[] rest) {

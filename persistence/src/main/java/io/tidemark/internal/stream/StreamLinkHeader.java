@@ -8,8 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The header that makes a record a part of its key's stream. It has a short form for a record that
- * replaces nothing.
+ * A record header that points to the previous record with the same key. The records of a key, such
+ * as an entity's events, thus form a linked list (a stream) that can be read without scanning the
+ * partition.
+ *
+ * <p>Most such records must also tell compaction to keep their predecessors. To save space, they
+ * store the link as the value of the header {@link KeepFromHeader#KEEP_ALL} instead of having two
+ * headers.
  *
  * @param previous offset of the stream's record before this one; −1 for none
  * @param number the stream's highest sequence number with this record. It never decreases
@@ -18,20 +23,24 @@ public record StreamLinkHeader(long previous, long number) {
   public static final String NAME = "tidemark.link";
 
   /**
-   * For a record that replaces all before it, unless it also has a {@link KeepFromHeader} header.
+   * Returns the header for a record that supersedes all earlier ones of its key, unless it also has
+   * a {@link KeepFromHeader} header.
    */
   public Header header() {
     return new Header(NAME, fields(0).flip());
   }
 
-  /** For a record of an internal topic that replaces those below an offset; with 0, none. */
+  /**
+   * Returns the headers for a record of an internal topic that supersedes its key's records below
+   * an offset; with 0, none.
+   */
   public List<Header> headers(long keepFrom) {
     return keepFrom == 0
         ? List.of(new Header(KeepFromHeader.KEEP_ALL, fields(0).flip()))
         : List.of(header(), KeepFromHeader.header(keepFrom));
   }
 
-  /** The same, and another header. */
+  /** Like {@link #headers(long)}, with one more header appended. */
   public List<Header> headers(long keepFrom, Header other) {
     List<Header> all = new ArrayList<>(headers(keepFrom));
     all.add(other);
@@ -67,10 +76,10 @@ public record StreamLinkHeader(long previous, long number) {
 
   private static FieldReader fieldsIn(List<Header> headers) {
     for (int i = 0; i < headers.size(); i++) {
-      Header it = headers.get(i);
-      if ((it.key().equals(KeepFromHeader.KEEP_ALL) || it.key().equals(NAME))
-          && it.value() != null) {
-        return new FieldReader(it.value());
+      Header header = headers.get(i);
+      if ((header.key().equals(KeepFromHeader.KEEP_ALL) || header.key().equals(NAME))
+          && header.value() != null) {
+        return new FieldReader(header.value());
       }
     }
     return null;

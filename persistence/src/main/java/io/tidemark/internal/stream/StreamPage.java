@@ -7,11 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Consecutive records of one stream, the newest first.
+ * One size-limited portion of a key's history, such as an entity's events, as {@code StreamWalk}
+ * reads it from a partition. It holds consecutive records of the key, newest first, and the
+ * position at which to continue.
  *
- * @param offset of the newest one; the links give the others
- * @param next offset of the record after the page in the walk; −1 when the walk has ended
- * @param minOffset the highest keep-from that the walk has passed
+ * @param offset the offset of the newest record; each record's header has the offset of the next
+ *     older one
+ * @param next the offset at which the next page begins; −1 if this is the last page
+ * @param minOffset the key's records below this offset are superseded by those read so far
  * @param batch the records, of which only the first has the key; empty for none
  */
 public record StreamPage(long offset, long next, long minOffset, ByteBuffer batch) {
@@ -24,10 +27,10 @@ public record StreamPage(long offset, long next, long minOffset, ByteBuffer batc
       RecordBatch parsed = RecordBatch.at(batch, batch.position());
       parsed.validate();
       long at = offset;
-      for (Record it : parsed.records()) {
-        ByteBuffer key = records.isEmpty() ? it.key() : records.get(0).key();
-        records.add(new Record(at, it.timestamp(), key, it.value(), it.headers()));
-        at = StreamLinkHeader.in(it.headers()).previous();
+      for (Record record : parsed.records()) {
+        ByteBuffer key = records.isEmpty() ? record.key() : records.get(0).key();
+        records.add(new Record(at, record.timestamp(), key, record.value(), record.headers()));
+        at = StreamLinkHeader.in(record.headers()).previous();
       }
     }
     return records;

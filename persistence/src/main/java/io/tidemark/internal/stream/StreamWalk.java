@@ -12,14 +12,18 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * A read of one stream, from a record back to older ones. It ends at the stream's first record, at
- * the highest keep-from that it has passed, or at {@code minNumber}.
+ * Reads the history of one key (its stream) from a partition, newest record first, by following the
+ * offsets in each {@link StreamLinkHeader}. It returns one bounded {@link StreamPage} at a time.
+ *
+ * <p>The walk ends at the key's first record, at {@code minNumber}, or where a record that it has
+ * read declares the older ones superseded ({@link KeepFromHeader}). Its result thus does not depend
+ * on whether compaction has removed those older records yet.
  *
  * @param offset of the next record to read; −1 when the walk has ended
  * @param minOffset records below it are replaced; 0 at the start of a walk
- * @param minNumber the walk ends before the first record with a lower number
+ * @param minNumber the walk ends before the first record with a lower sequence number
  * @param maxBytes size of a page; its first record may exceed it
- * @param maxValueBytes longer values are cut to this length
+ * @param maxValueBytes longer values are truncated to this length
  */
 public record StreamWalk(
     long offset, long minOffset, long minNumber, int maxBytes, int maxValueBytes) {
@@ -60,6 +64,7 @@ public record StreamWalk(
     while (next >= 0 && page.count() < MAX_RECORDS && cursor.readBytes < MAX_READ_BYTES) {
       Record record = cursor.recordAt(next);
       StreamLinkHeader link = record == null ? null : StreamLinkHeader.in(record.headers());
+      // A link must lead backwards to the same key, or the walk could loop or mix up two keys.
       if (link == null || link.previous() >= next || key != null && !key.equals(record.key())) {
         return null;
       }

@@ -9,34 +9,37 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import scala.reflect.ClassTag;
 
 /**
- * What follows when an actor fails. Akka would just stop it, and leave a node that is alive and
- * useless. So each actor starts through {@link #supervise}; {@code SourcesTest} checks that.
+ * Determines what happens when one of Tidemark's actors throws: it restarts, its owner handles the
+ * failure, or the whole node shuts down. By default, Akka Typed would just stop the actor, leaving
+ * a node that stays in the cluster but no longer does its work. Every actor is therefore started
+ * through {@link #supervise}, which {@code SourcesTest} enforces.
  */
 public enum ActorFailurePolicy {
-  /** For an actor whose state only a new node can rebuild. */
+  /** The node shuts down. For an actor whose state can only be rebuilt by restarting the node. */
   FAIL_NODE,
 
-  /** It restarts with back-off. The node fails if {@link #MAX_RESTARTS} in a row do not help. */
+  /** It restarts with backoff. The node fails if {@link #MAX_RESTARTS} in a row do not help. */
   RESTART,
 
   /**
-   * It restarts with back-off, without a limit. For an actor that serves only one partition of an
-   * application's state, or monitoring. The same input would otherwise end all nodes.
+   * It restarts with backoff, without a limit. For an actor that serves only one partition of an
+   * application's state, or monitoring. Otherwise, one bad record could shut down every node that
+   * processes it.
    */
   KEEP_RESTARTING,
 
   /** It stops. Its owner notices that, and starts another one or fails the waiting calls. */
   OWNER_DECIDES;
 
-  /** They take about half a minute. */
+  /** With the backoff below, this many restarts take about half a minute. */
   static final int MAX_RESTARTS = 10;
 
-  /** Longer than the longest back-off, so that rare failures do not add up. */
-  private static final Duration HEALTHY = Duration.ofSeconds(15);
+  /** Longer than the longest backoff, so that rare failures do not add up. */
+  private static final Duration RESET_BACKOFF_AFTER = Duration.ofSeconds(15);
 
-  private static final BackoffSupervisorStrategy BACK_OFF =
+  private static final BackoffSupervisorStrategy BACKOFF =
       SupervisorStrategy.restartWithBackoff(Duration.ofMillis(50), Duration.ofSeconds(10), 0.1)
-          .withResetBackoffAfter(HEALTHY);
+          .withResetBackoffAfter(RESET_BACKOFF_AFTER);
 
   /**
    * Returns the behavior to spawn. An actor may stop itself. Any other stop cannot be undone, and
@@ -46,8 +49,8 @@ public enum ActorFailurePolicy {
     return switch (this) {
       case FAIL_NODE -> CriticalActorBehavior.of(actor);
       case RESTART ->
-          CriticalActorBehavior.of(restarting(actor, BACK_OFF.withMaxRestarts(MAX_RESTARTS)));
-      case KEEP_RESTARTING -> CriticalActorBehavior.of(restarting(actor, BACK_OFF));
+          CriticalActorBehavior.of(restarting(actor, BACKOFF.withMaxRestarts(MAX_RESTARTS)));
+      case KEEP_RESTARTING -> CriticalActorBehavior.of(restarting(actor, BACKOFF));
       case OWNER_DECIDES -> actor;
     };
   }

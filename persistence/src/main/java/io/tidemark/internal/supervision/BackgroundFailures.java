@@ -15,8 +15,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
- * The work of a node that fails now, and has no caller who would notice. Each entry is a problem in
- * the cluster's status, and so in a metric and an alert. It does not log. Thread-safe.
+ * Lists the background tasks that are currently failing on this node, such as deleting files or
+ * saving snapshots. These tasks have no caller to receive an exception, so they could be retried
+ * forever without anybody noticing. Each entry appears as a problem in the cluster's status, and
+ * from there in metrics and alerts.
+ *
+ * <p>The list is bounded and thread-safe. Logging the failure is left to the task.
  */
 public final class BackgroundFailures implements Extension {
   /** Further work is listed when it fails again after an entry was cleared. */
@@ -24,7 +28,7 @@ public final class BackgroundFailures implements Extension {
 
   static final int MAX_CHARS = 500;
 
-  /** Longer than any back-off, so that work that keeps failing is listed without a gap. */
+  /** Longer than any backoff, so that work that keeps failing is listed without a gap. */
   static final Duration BRIEFLY = Duration.ofMinutes(1);
 
   /** Both texts are as they were reported, but at most {@link #MAX_CHARS} long. */

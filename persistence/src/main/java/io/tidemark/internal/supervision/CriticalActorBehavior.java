@@ -9,17 +9,21 @@ import akka.actor.typed.internal.BehaviorImpl;
 import akka.actor.typed.javadsl.Behaviors;
 
 /**
- * Fails the node when its actor ends without wanting to. It is no {@code BehaviorInterceptor},
- * because Akka creates one of those again for each message.
+ * Wraps the behavior of an actor that the node cannot work without. If the actor throws or is
+ * stopped from outside, the wrapper tells the {@link FatalFailureMonitor}, so that the node shuts
+ * down. An actor that stops itself is not reported.
+ *
+ * <p>This is not a {@code BehaviorInterceptor}, because Akka would allocate a new wrapper for each
+ * message.
  */
 final class CriticalActorBehavior<T> extends ExtensibleBehavior<T> {
-  private final FatalFailureMonitor supervisor;
+  private final FatalFailureMonitor fatalFailures;
   private final String name;
   private Behavior<T> current = Behaviors.empty();
   private boolean isStopExplained;
 
   private CriticalActorBehavior(TypedActorContext<T> context) {
-    this.supervisor = FatalFailureMonitor.get(context.asJava().getSystem());
+    this.fatalFailures = FatalFailureMonitor.get(context.asJava().getSystem());
     this.name = FatalFailureMonitor.nameOf(context.asJava().getSelf().path());
   }
 
@@ -50,7 +54,7 @@ final class CriticalActorBehavior<T> extends ExtensibleBehavior<T> {
   @Override
   public Behavior<T> receiveSignal(TypedActorContext<T> context, Signal signal) {
     if (signal instanceof PostStop && !isStopExplained) {
-      supervisor.stopped(name);
+      fatalFailures.stopped(name);
     }
     try {
       return become(context, Behavior.interpretSignal(current, context, signal));
@@ -75,6 +79,6 @@ final class CriticalActorBehavior<T> extends ExtensibleBehavior<T> {
 
   private void failed(Throwable cause) {
     isStopExplained = true;
-    supervisor.failed(name, cause);
+    fatalFailures.failed(name, cause);
   }
 }

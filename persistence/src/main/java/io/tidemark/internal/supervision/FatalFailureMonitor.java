@@ -19,8 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Learns that a vital actor or thread of an actor system has failed, and logs it. A node ends then.
- * A system without a node belongs to the application, and keeps running. Thread-safe.
+ * An Akka extension that is told when an indispensable actor or thread, such as a journal writer,
+ * has failed. It logs the cause and completes {@link #failure}. A Tidemark node reacts by shutting
+ * down, so that other nodes take over its work.
+ *
+ * <p>An actor system that runs no Tidemark node, for example one that only uses the local journal,
+ * keeps running. Failures during a shutdown are ignored. This class is thread-safe.
  */
 public final class FatalFailureMonitor implements Extension, ThreadFactory {
   private static final Logger LOG = LoggerFactory.getLogger(FatalFailureMonitor.class);

@@ -7,18 +7,20 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * A version of Tidemark, and the feature levels at which it runs. The same numbers are the versions
- * of the protocol that it speaks on a connection.
+ * A release of Tidemark and the range of {@link FeatureLevel}s, that is, versions of the disk and
+ * network formats, that it supports. It is used to decide whether a node can join a cluster or open
+ * a storage directory during an upgrade or rollback. The same numbers serve as the protocol
+ * versions on a connection.
  */
 public record BuildVersion(String version, int minLevel, int maxLevel) {
-  /** Of a node whose registration names no version. */
+  /** Stands for the version of a node whose registration names no version. */
   public static final BuildVersion UNKNOWN = new BuildVersion("", 0, 0);
 
-  /** The one that runs. */
+  /** The version of the running code. */
   public static final BuildVersion CURRENT =
       new BuildVersion(ownVersion(), FeatureLevel.MIN, FeatureLevel.MAX);
 
-  /** Not from the manifest, which is the application's in a single jar. */
+  /** Reads a resource, because in a fat jar the manifest has the application's version. */
   private static String ownVersion() {
     try (InputStream in = BuildVersion.class.getResourceAsStream("version.txt")) {
       return in == null ? "" : new String(in.readAllBytes(), StandardCharsets.UTF_8).trim();

@@ -3,21 +3,27 @@ package io.tidemark.internal.version;
 import java.util.List;
 
 /**
- * A set of formats on disk and on the wire. Each level has all formats of the levels below it. A
- * cluster uses only the formats of its level, so each build that supports the level can run in it.
+ * The cluster-wide version of Tidemark's disk and network formats, like Kafka's {@code
+ * metadata.version}. Nodes use only the formats of the cluster's level, even if their release knows
+ * newer ones. Different releases can therefore run together during a rolling upgrade, and a
+ * rollback stays possible until the level is raised. Each level includes the formats of the lower
+ * ones.
  *
  * @param number from 1; 0 for {@link #NONE}
  * @param since the first release with this level. It is stored with the number, so that an older
  *     build can name it
  */
 public record FeatureLevel(int number, String since) {
-  /** Of a new cluster, until its first nodes have registered. It has the formats of level 1. */
+  /**
+   * The level of a new cluster, until its first nodes have registered. It has the formats of level
+   * 1.
+   */
   public static final FeatureLevel NONE = new FeatureLevel(0, "");
 
   /** The lowest level at which this build runs. */
   static final int MIN = 1;
 
-  /** The highest one. */
+  /** The highest level at which this build runs. */
   static final int MAX = 2;
 
   private static final List<FeatureLevel> ALL =

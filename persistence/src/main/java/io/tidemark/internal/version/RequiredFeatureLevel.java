@@ -10,7 +10,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Finds the lowest feature level that has all parts of a record or a message. */
+/**
+ * Computes the lowest {@link FeatureLevel} (cluster-wide format version) at which a message or
+ * metadata record may be used, from the {@link SinceFeatureLevel} annotations on its type and its
+ * non-empty fields. Callers compare the result with the level in use, to avoid writing something
+ * that an older release cannot read.
+ */
 public final class RequiredFeatureLevel {
   private record Component(Method accessor, int level) {}
 

@@ -6,9 +6,10 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * The {@link FeatureLevel} that has added a record, a message, one of their fields, or a constant.
- * Below that level the record or constant must not be used, and the field must be 0, false or
- * empty.
+ * Marks a metadata record, message, field or enum constant with the {@link FeatureLevel}
+ * (cluster-wide format version) that introduced it. While the cluster is at a lower level, some
+ * nodes may not understand it. The type or constant must then not be used, and the field must be 0,
+ * false or empty.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE, ElementType.RECORD_COMPONENT, ElementType.FIELD})

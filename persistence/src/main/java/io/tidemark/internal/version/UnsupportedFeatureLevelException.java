@@ -1,6 +1,10 @@
 package io.tidemark.internal.version;
 
-/** The metadata has a feature level that this build does not support. It is not damaged. */
+/**
+ * Thrown when the cluster's metadata has a {@link FeatureLevel} (format version) that this release
+ * of Tidemark does not support. The data is intact, so the remedy is to run a suitable release
+ * instead of repairing the log.
+ */
 public final class UnsupportedFeatureLevelException extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 

@@ -75,7 +75,7 @@ public final class ReplicaFiles implements LogFileOperations {
     CompletionStage<RepairProgress> step =
         afterStep(partition)
             .thenApplyAsync(
-                none -> storage.mender().step(idOf(partition), batches, isStopped), blocking);
+                none -> storage.repairer().step(idOf(partition), batches, isStopped), blocking);
     steps.put(partition, step);
     return step.whenComplete((progress, failure) -> steps.remove(partition, step));
   }
@@ -93,12 +93,12 @@ public final class ReplicaFiles implements LogFileOperations {
 
   @Override
   public CompletionStage<byte[]> supply(PartitionId partition, MissingRange range, int maxBytes) {
-    return supplies.call(() -> storage.mender().supply(idOf(partition), range, maxBytes));
+    return supplies.call(() -> storage.repairer().supply(idOf(partition), range, maxBytes));
   }
 
   @Override
   public boolean hasCleaned(PartitionId partition, MissingRange range) {
-    return storage.mender().hasCleaned(idOf(partition), range);
+    return storage.repairer().hasCleaned(idOf(partition), range);
   }
 
   @Override
@@ -120,7 +120,7 @@ public final class ReplicaFiles implements LogFileOperations {
 
   @Override
   public CompletionStage<Void> trimQuarantined(PartitionId partition) {
-    return changes.run(() -> storage.mender().trimQuarantined(idOf(partition)));
+    return changes.run(() -> storage.repairer().trimQuarantined(idOf(partition)));
   }
 
   @Override
@@ -143,7 +143,7 @@ public final class ReplicaFiles implements LogFileOperations {
   @Override
   public List<PartitionId> quarantined() {
     try {
-      return ReplicaSharding.storedOn(broker, storage.quarantineLog());
+      return ReplicaSharding.storedOn(broker, storage.quarantinedLogs());
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + storage.directory().path(), e);
     }

@@ -9,9 +9,11 @@ import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import java.nio.ByteBuffer;
 
 /**
- * An object whose trailer is read. It has whole batches as a fetch returns them, and then the
- * {@link ObjectTrailer}. Reads block, and throw an {@code ObjectStoreException} that names the
- * object.
+ * Reads one uploaded piece of a partition's log from the object store, and verifies its checksums.
+ *
+ * <p>The object consists of whole record batches, followed by an {@link ObjectTrailer} with an
+ * index. Opening it loads the trailer, after which the batches can be downloaded a few MiB at a
+ * time. Reads block, and throw an {@code ObjectStoreException} that names the object.
  *
  * @param content its batches, unchecked; null if they are not in memory
  */

@@ -4,8 +4,12 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.index.LeaderEpochs;
 
 /**
- * The offsets [{@code start}, {@code end}) of one history of a partition. The epochs tell it from
- * other histories, because only one leader writes in an epoch.
+ * Identifies the records of a partition at the offsets [{@code start}, {@code end}), in order to
+ * decide which objects in the object store contain them.
+ *
+ * <p>Offsets alone are not enough, because after an unclean leader election the store can hold
+ * different records for the same offset. Only one leader writes in an epoch, so the offset and the
+ * leader epoch together are unambiguous.
  */
 public record LogRange(long start, long end, LeaderEpochs epochs) {
 

@@ -9,19 +9,23 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The name of an object in a partition's folder. It says what the object holds, so a listing is the
- * catalogue. Names sort by their end offsets.
+ * The parsed name of an object that holds a piece of a partition's log in the object store. The
+ * name contains the object's offsets, leader epochs, timestamps and size, so that listing the
+ * folder is enough to find a record, and no separate catalogue has to be kept consistent. Names
+ * sort by end offset.
  *
  * @param end the offset after its last batch
  * @param first the offset of its first batch
- * @param epoch that of its last batch. Merged objects and the parts of a base can have several
+ * @param epoch the leader epoch of its last batch. Merged objects and the parts of a {@link Base}
+ *     (a full copy of a compacted log) can have several
  * @param maxTimestamp the latest timestamp of its records in ms since the epoch; 0 for none
  * @param uploadedAt time on the leader's clock, ms since the epoch. A rewritten object is 1 ms
  *     later than its latest source
  * @param bytes the size of its batches, which is the position of its trailer
  * @param base null unless the object is a part of a base
- * @param ends first the lowest offset at which the trailer knows the producers, and then the end of
- *     each epoch from there on. An uploaded object has only its own end
+ * @param ends the offsets that allow a log to use only the beginning of a merged object: first the
+ *     lowest offset for which the object stores the producer state, and then the end of each epoch
+ *     from there on. An uploaded object has only its own end
  */
 public record ObjectName(
     long end,
@@ -73,24 +77,24 @@ public record ObjectName(
 
   /** Returns null for the name of something else. */
   public static ObjectName parse(String name) {
-    Matcher it = FORM.matcher(name);
+    Matcher matcher = FORM.matcher(name);
     try {
-      return !it.matches()
+      return !matcher.matches()
           ? null
           : new ObjectName(
-              Long.parseLong(it.group(1)),
-              Long.parseLong(it.group(2)),
-              Integer.parseInt(it.group(3)),
-              Long.parseLong(it.group(4)),
-              Long.parseLong(it.group(5)),
-              Integer.parseInt(it.group(6)),
-              it.group(7) == null
+              Long.parseLong(matcher.group(1)),
+              Long.parseLong(matcher.group(2)),
+              Integer.parseInt(matcher.group(3)),
+              Long.parseLong(matcher.group(4)),
+              Long.parseLong(matcher.group(5)),
+              Integer.parseInt(matcher.group(6)),
+              matcher.group(7) == null
                   ? null
                   : new Base(
-                      Long.parseLong(it.group(7)),
-                      Integer.parseInt(it.group(8)),
-                      Long.parseLong(it.group(9))),
-              endsIn(it));
+                      Long.parseLong(matcher.group(7)),
+                      Integer.parseInt(matcher.group(8)),
+                      Long.parseLong(matcher.group(9))),
+              endsIn(matcher));
     } catch (NumberFormatException tooLarge) {
       return null;
     }

@@ -11,14 +11,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What follows the batches of an object: a CRC32C of the rest, a version byte, then {@link
- * ExtensibleFields}, big-endian.
+ * The metadata that follows the record batches of an object in the object store. It lets a reader
+ * download only the part that it needs and filter out aborted transactions, and lets a replica
+ * continue the log after the object without reading earlier records.
+ *
+ * <p>It is encoded big-endian, as a CRC32C of the remaining bytes, a version byte and {@link
+ * ExtensibleFields}.
  *
  * @param ranges the index: consecutive parts of the batches, each of which is read as a whole
  * @param aborted the aborted transactions that overlap the object, even if they end after it
- * @param tombstonesRemovedBelow that of the cleaned log, for the part of a base
+ * @param tombstonesRemovedBelow in a copy of a compacted log, the offset below which compaction may
+ *     have removed tombstones
  * @param state the epochs, producers and open transactions at the object's end
- * @param earliest the same at the first of its {@link ObjectName#ends}; null if it has only one
+ * @param earliest for a merged object, the producer state at the first of its {@link
+ *     ObjectName#ends}; null if it has only one
  */
 public record ObjectTrailer(
     List<Range> ranges,
@@ -53,15 +59,15 @@ public record ObjectTrailer(
 
   private static void put(ByteBuffer out, ObjectTrailer trailer) {
     out.putInt(trailer.ranges.size());
-    for (Range it : trailer.ranges) {
-      out.putLong(it.end).putLong(it.maxTimestamp).putInt(it.position).putInt(it.bytes);
-      out.putInt(it.crc);
+    for (Range range : trailer.ranges) {
+      out.putLong(range.end).putLong(range.maxTimestamp).putInt(range.position).putInt(range.bytes);
+      out.putInt(range.crc);
     }
     List<AbortedTransactionIndex.Entry> aborted = trailer.aborted.entries();
     out.putInt(aborted.size());
-    for (AbortedTransactionIndex.Entry it : aborted) {
-      out.putLong(it.producerId()).putLong(it.firstOffset());
-      out.putLong(it.markerOffset()).putLong(it.openFrom());
+    for (AbortedTransactionIndex.Entry transaction : aborted) {
+      out.putLong(transaction.producerId()).putLong(transaction.firstOffset());
+      out.putLong(transaction.markerOffset()).putLong(transaction.openFrom());
     }
     LogEventCodec.encode(trailer.state, out.putLong(trailer.tombstonesRemovedBelow));
     if (trailer.earliest != null) {

@@ -8,15 +8,16 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * The objects of one partition of one cluster.
+ * Lists, reads and writes the objects that hold one partition's log in an object store. It
+ * translates between {@link ObjectName}s and the store's keys, which share the prefix {@code path}.
  *
  * @param path {@code <cluster id>/<topic id>-<partition>/}
  */
 public record PartitionFolder(ObjectStore store, String path) {
 
   /**
-   * An object with an offset is among so many names from there on: its sources, and rare
-   * duplicates.
+   * How many names to list when looking for the object that contains an offset. Only the objects
+   * from which it was merged, and rare duplicates, can precede it.
    */
   public static final int NAMES_AT_OFFSET = 1_000;
 
@@ -28,7 +29,7 @@ public record PartitionFolder(ObjectStore store, String path) {
   public List<ObjectName> list(long fromEnd, int limit) {
 
     return store.list(path, path + ObjectName.digitsOf(fromEnd), limit).stream()
-        .map(it -> ObjectName.parse(it.substring(path.length())))
+        .map(key -> ObjectName.parse(key.substring(path.length())))
         .filter(Objects::nonNull)
         .toList();
   }

@@ -12,7 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** Objects as files below a directory that all nodes share, for example by NFS. */
+/**
+ * An {@link ObjectStore} that keeps each object as a file below a directory that all nodes share,
+ * for example through NFS. A file is written under a temporary name, flushed and then renamed, so
+ * readers never see a partial object.
+ */
 final class DirectoryObjectStore implements ObjectStore {
   /** Begins the names of files that are being written. */
   private static final String UNFINISHED = ".unfinished-";
@@ -91,12 +95,13 @@ final class DirectoryObjectStore implements ObjectStore {
     try {
       for (Path file : DurableFiles.list(fileOf(folder))) {
         try {
-          BasicFileAttributes it = Files.readAttributes(file, BasicFileAttributes.class);
+          BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
           String name = file.getFileName().toString();
           if (!name.startsWith(".")) {
-            names.add(folder + name + (it.isDirectory() ? "/" : ""));
+            names.add(folder + name + (attributes.isDirectory() ? "/" : ""));
           } else if (name.startsWith(UNFINISHED)
-              && System.currentTimeMillis() - it.lastModifiedTime().toMillis() > ABANDONED_MS
+              && System.currentTimeMillis() - attributes.lastModifiedTime().toMillis()
+                  > ABANDONED_MS
               && Files.isWritable(file)) {
             Files.delete(file);
           }

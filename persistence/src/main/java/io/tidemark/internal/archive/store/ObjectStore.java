@@ -4,10 +4,12 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Named objects that are written as a whole. Names are ASCII, with {@code /} between their parts.
+ * The storage for backups and tiered topics, such as an S3 bucket or a shared directory. It holds
+ * named objects that are written as a whole. Names are ASCII, with {@code /} between their parts.
  *
- * <p>Thread-safe. Each call blocks, and throws an {@link ObjectStoreException} when it fails. A
- * failed write may have happened. All later calls see a write that has returned.
+ * <p>Implementations are thread-safe. Each method blocks, and throws an {@link
+ * ObjectStoreException} when it fails. A write that fails may still have taken effect. A write that
+ * has returned is visible to all later reads and listings.
  */
 public interface ObjectStore extends AutoCloseable {
 

@@ -10,7 +10,7 @@ public final class ObjectStoreException extends RuntimeException {
   private final boolean lost;
   private String damagedUrl = "";
 
-  /** For a failure that may pass, such as a time-out or wrong credentials. */
+  /** For a failure that may be temporary, such as a timeout or wrong credentials. */
   public ObjectStoreException(String message, Throwable cause) {
     this(message, cause, false);
   }

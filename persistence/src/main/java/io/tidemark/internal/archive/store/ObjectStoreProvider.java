@@ -3,14 +3,18 @@ package io.tidemark.internal.archive.store;
 import com.typesafe.config.Config;
 import java.net.URI;
 
-/** A kind of store in a module of its own, which {@link java.util.ServiceLoader} finds. */
+/**
+ * Creates the {@link ObjectStore} for URLs with one scheme, such as {@code s3}. Providers are found
+ * through {@link java.util.ServiceLoader}, so that support for a store can live in an optional
+ * module.
+ */
 public interface ObjectStoreProvider {
 
   /** The scheme of its URLs, such as {@code s3}. */
   String scheme();
 
   /**
-   * Does not contact the store, so that a node starts while the store is away.
+   * Does not contact the store, so that a node starts while the store is unreachable.
    *
    * @param config the actor system's whole configuration
    * @throws IllegalArgumentException when the URL or a setting is wrong

@@ -5,7 +5,10 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.ServiceLoader;
 
-/** Finds a store by its URL. */
+/**
+ * Opens the {@link ObjectStore} for a configured URL: a shared directory for a path or a {@code
+ * file:} URL, and otherwise the store of the matching {@link ObjectStoreProvider}.
+ */
 public final class ObjectStores {
   private ObjectStores() {}
 

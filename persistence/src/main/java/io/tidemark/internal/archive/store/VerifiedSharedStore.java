@@ -9,19 +9,23 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * A node's own store, which must be the one that the other nodes use. Without its mount, or with
- * another bucket, a leader would upload where no other node can read. The replicas of a tiered
- * topic would then delete their copies.
+ * Wraps a node's {@link ObjectStore}, and checks that the other nodes use the same store. With a
+ * missing mount or the wrong bucket, a leader would upload records where no other node can read
+ * them, and the replicas of a tiered topic would then delete their local copies.
  *
- * <p>Each node writes the empty object {@code <cluster id>/nodes/<id>}. Writes and listings of the
- * cluster's folder fail unless the store has such an object of another node. A directory must also
- * have that folder, once there are backups: a single node has no other sign of its mount.
+ * <p>Each node writes the empty object {@code <cluster id>/nodes/<id>}. In a cluster of several
+ * nodes, writes and listings in the cluster's folder fail unless another node's object is visible.
+ * Once backups exist, a store in a directory must also contain the cluster's folder, which lets
+ * even a single node detect a missing mount.
  */
 public final class VerifiedSharedStore implements ObjectStore {
-  /** A count and not a time: a store that is slow for this node is slow for the others, too. */
-  private static final int FIRST_LOOKS = 300;
+  /**
+   * How often to look for another node's object at startup. This is a count instead of a timeout,
+   * because a slow store also delays the other nodes' writes.
+   */
+  private static final int STARTUP_ATTEMPTS = 300;
 
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final ObjectStore store;
   private final int self;
@@ -33,7 +37,7 @@ public final class VerifiedSharedStore implements ObjectStore {
   private volatile boolean isShared;
 
   /** Nodes that start together need a moment to write their objects. */
-  private volatile boolean waits = true;
+  private volatile boolean isStartingUp = true;
 
   private volatile boolean isClosed;
 
@@ -100,24 +104,25 @@ public final class VerifiedSharedStore implements ObjectStore {
       return;
     }
     // Read first: another thread may end the wait with a newer listing than this one has.
-    int maxLooks = waits ? FIRST_LOOKS : 1;
-    for (int looks = 1; !announce(); looks++) {
-      if (looks == maxLooks) {
-        waits = false;
+    int maxAttempts = isStartingUp ? STARTUP_ATTEMPTS : 1;
+    for (int attempts = 1; !announce(); attempts++) {
+      if (attempts == maxAttempts) {
+        isStartingUp = false;
         throw new ObjectStoreException(
             ("no other node writes to the store %s of node %s. Give all nodes the same"
                     + " tidemark.backup.url, and mount a directory on each of them")
                 .formatted(store.urlOf(""), self),
             null);
       }
-      LockSupport.parkNanos(LOOK_NANOS);
+      LockSupport.parkNanos(RETRY_NANOS);
     }
-    waits = false;
+    isStartingUp = false;
   }
 
   @Override
   public void put(String name, List<ByteBuffer> content) {
     requireShared(name);
+    // Checked again afterwards, because a directory may be unmounted during the write.
     store.put(name, content);
     requireShared(name);
   }

@@ -1,6 +1,9 @@
 package io.tidemark.internal.journal.check;
 
-/** Receives reports about damage that the scrub finds. Must not block. */
+/**
+ * Is notified when {@link StorageScrubber}, the background check of a node's files, finds a damaged
+ * log or snapshot, so that the broker can start a repair. Implementations must not block.
+ */
 @FunctionalInterface
 public interface DamageListener {
   /**

@@ -3,7 +3,7 @@ package io.tidemark.internal.journal.check;
 import java.nio.file.Path;
 
 /**
- * Data that is missing, unreadable or wrong.
+ * Says where a check of the journal's files found missing, unreadable or inconsistent data.
  *
  * @param position bytes from the start of the file
  * @param sequenceNr the first affected sequence number

@@ -4,7 +4,10 @@ import io.tidemark.internal.journal.segment.StoredEntry;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Receives the entries of a log in order. */
+/**
+ * Receives the valid journal entries of one persistence ID in order, with their locations on disk,
+ * while the files are being checked. Tools use it to print or replay the events.
+ */
 @FunctionalInterface
 public interface EntryVisitor {
   /**

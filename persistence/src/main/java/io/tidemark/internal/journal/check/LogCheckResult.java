@@ -3,7 +3,8 @@ package io.tidemark.internal.journal.check;
 import java.util.Optional;
 
 /**
- * The result of checking all files of a log.
+ * What {@link LogFileChecker} found in the journal files of one persistence ID, including what the
+ * node's next start would recover or truncate.
  *
  * @param deleted highest sequence number that is deleted
  * @param highest the last sequence number that a start would find

@@ -20,9 +20,12 @@ import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /**
- * Checks the files of one log without changing them. It uses the rules of {@link LogRecovery}, but
- * reads from the first segment on. It reports bytes that a start would truncate as unfinished. It
- * reports as damage whatever a start or a reader would reject.
+ * Verifies the checksums and the order of all journal entries of one persistence ID, without
+ * changing any file. It serves the command line tools and the background check for damage.
+ *
+ * <p>It applies the rules of {@link LogRecovery}, but reads every segment file instead of only the
+ * end of the log. An unreadable entry that is known to have been flushed is reported as damage. Any
+ * later one is reported as an unfinished write, which the node's next start will truncate.
  */
 final class LogFileChecker {
   /** Reported like damage because later entries cannot be read, although the segment is intact. */
@@ -38,7 +41,7 @@ final class LogFileChecker {
   private final LongConsumer progress;
   private final List<Segment> segments = new ArrayList<>();
   private final List<Pending> pending = new ArrayList<>();
-  private LogCheckpoint marks;
+  private LogCheckpoint checkpoint;
   private long durable;
   private long highest;
   private long entries;
@@ -73,7 +76,7 @@ final class LogFileChecker {
   LogCheckResult check() throws IOException {
     segments.clear();
     pending.clear();
-    marks = LogCheckpoint.NONE;
+    checkpoint = LogCheckpoint.NONE;
     durable = 0;
     highest = 0;
     entries = 0;
@@ -84,29 +87,29 @@ final class LogFileChecker {
 
   private LogCheckResult check(FileHandlePool files) throws IOException {
     try {
-      marks = LogCheckpoint.read("", folder);
+      checkpoint = LogCheckpoint.read("", folder);
     } catch (DamagedLogException e) {
       return result(0, new DamageReport(e.file(), 0, 1, "marks file is unreadable"));
     }
-    durable = marks.durable();
-    highest = marks.durable();
+    durable = checkpoint.durable();
+    highest = checkpoint.durable();
     Optional<DamageReport> missing = openSegments(files);
     if (missing.isPresent()) {
       return result(0, missing.get());
     }
     if (segments.isEmpty()) {
-      return durable > marks.deleted()
-          ? result(0, new DamageReport(folder, 0, marks.deleted() + 1, "segments are missing"))
+      return durable > checkpoint.deleted()
+          ? result(0, new DamageReport(folder, 0, checkpoint.deleted() + 1, "segments are missing"))
           : result(0, null);
     }
-    if (segments.get(0).header.previousSequenceNr() > marks.deleted()) {
+    if (segments.get(0).header.previousSequenceNr() > checkpoint.deleted()) {
       return withoutBeginning();
     }
-    follow();
-    long behind = searchBehind();
-    if (highest < marks.deleted() && durable <= marks.deleted()) {
+    scan();
+    long laterEntries = scanBeyondLastValid();
+    if (highest < checkpoint.deleted() && durable <= checkpoint.deleted()) {
       // After a power loss, segments of a completely deleted log can reappear.
-      highest = marks.durable();
+      highest = checkpoint.durable();
       return result(0, null);
     }
     if (highest < durable && hasGrown()) {
@@ -120,7 +123,7 @@ final class LogFileChecker {
               badAt,
               badSequenceNr,
               "unreadable entry that was flushed to disk; %s later entries are readable"
-                  .formatted(behind)));
+                  .formatted(laterEntries)));
     }
     return result(unfinished(), null);
   }
@@ -137,7 +140,7 @@ final class LogFileChecker {
   private LogCheckResult result(long unfinished, DamageReport damage) {
     long bytes = segments.stream().mapToLong(Segment::allocated).sum();
     return new LogCheckResult(
-        marks.deleted(),
+        checkpoint.deleted(),
         highest,
         durable,
         entries,
@@ -159,7 +162,7 @@ final class LogFileChecker {
     for (int i = 0; i < found.size(); i++) {
       Path file = found.get(i);
       if (i + 1 < found.size()
-          && SegmentFiles.firstSequenceNrIn(found.get(i + 1)) - 1 <= marks.deleted()) {
+          && SegmentFiles.firstSequenceNrIn(found.get(i + 1)) - 1 <= checkpoint.deleted()) {
         // The segment has only deleted entries. A crash left it behind, and the next start
         // removes it.
         continue;
@@ -181,17 +184,20 @@ final class LogFileChecker {
   private LogCheckResult withoutBeginning() throws IOException {
     goodSegment = 0;
     goodEnd = SegmentHeader.SIZE;
-    searchBehind();
-    return durable > marks.deleted()
+    scanBeyondLastValid();
+    return durable > checkpoint.deleted()
         ? result(
             0,
             new DamageReport(
-                segments.get(0).file, 0, marks.deleted() + 1, "the previous segment is missing"))
+                segments.get(0).file,
+                0,
+                checkpoint.deleted() + 1,
+                "the previous segment is missing"))
         : result(segments.stream().mapToLong(Segment::allocated).sum(), null);
   }
 
   /** Reads entries from the first segment on while they are valid and in sequence. */
-  private void follow() throws IOException {
+  private void scan() throws IOException {
     highest = segments.get(0).header.previousSequenceNr();
     for (int i = 0; i < segments.size(); i++) {
       Segment segment = segments.get(i);
@@ -201,11 +207,11 @@ final class LogFileChecker {
       }
       goodSegment = i;
       goodEnd = SegmentHeader.SIZE;
-      follow(segment);
+      scan(segment);
     }
   }
 
-  private void follow(Segment segment) throws IOException {
+  private void scan(Segment segment) throws IOException {
     EntryCursor cursor = new EntryCursor(segment, SegmentHeader.SIZE, segment.allocated());
     long previous = highest;
     long reportedPosition = 0;
@@ -232,7 +238,7 @@ final class LogFileChecker {
   private void visitPending() throws IOException {
     for (Pending each : pending) {
       long sequenceNr = each.entry.sequenceNr();
-      if (sequenceNr > marks.deleted()) {
+      if (sequenceNr > checkpoint.deleted()) {
         entries++;
         if (sequenceNr > visited) {
           visitor.entry(each.entry, each.file, each.position);
@@ -246,7 +252,7 @@ final class LogFileChecker {
   /**
    * Searches for entries after the last valid one. They can prove that the log was flushed further.
    */
-  private long searchBehind() throws IOException {
+  private long scanBeyondLastValid() throws IOException {
     long found = 0;
     for (int i = goodSegment; i < segments.size(); i++) {
       Segment segment = segments.get(i);

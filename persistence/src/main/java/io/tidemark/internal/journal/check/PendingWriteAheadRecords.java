@@ -10,8 +10,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The records of each log that wait in write-ahead files for the next start. After a power loss,
- * the segments may not have them until then.
+ * Finds out which writes in a stopped node's write-ahead files are waiting to be replayed. After a
+ * power loss, acknowledged entries may exist only there until the next start copies them into the
+ * segment files. {@link ReadOnlyStorage} uses this class to avoid reporting those entries as lost.
  */
 final class PendingWriteAheadRecords implements WriteAheadReader.Visitor {
   /**

@@ -27,6 +27,10 @@ import java.util.stream.Stream;
 /**
  * Reads a storage directory without changing it. It creates, changes and locks no file, so the
  * directory may be a copy or in use.
+ *
+ * <p>The command line tools use it to list and verify logs and snapshots, because opening the
+ * storage normally would run a recovery and truncate files. If a node is using the directory,
+ * apparent damage is checked again, since it may be a write in progress.
  */
 public final class ReadOnlyStorage {
   /** Whether another process may be changing the directory. */
@@ -43,10 +47,10 @@ public final class ReadOnlyStorage {
   private static final Path LOCKS = Path.of("/proc/locks");
 
   /** Attempts to read a file that another process may be changing. */
-  private static final int LOOKS = 4;
+  private static final int MAX_ATTEMPTS = 4;
 
   /** Maximum number of segments that may be deleted while a log is read. */
-  private static final int VANISHED = 1_000;
+  private static final int MAX_DELETED_SEGMENTS = 1_000;
 
   private final Path path;
   private final DirectoryIdentity identity;
@@ -135,7 +139,7 @@ public final class ReadOnlyStorage {
     String[] names = folder.toFile().list();
     return names != null
         && Stream.of(names)
-            .anyMatch(it -> it.endsWith(SegmentFiles.SUFFIX) || it.endsWith(".snap"));
+            .anyMatch(name -> name.endsWith(SegmentFiles.SUFFIX) || name.endsWith(".snap"));
   }
 
   /** Size of the ID's segment files in bytes, which is how much {@link #check} will read. */
@@ -174,13 +178,13 @@ public final class ReadOnlyStorage {
   public LogCheckResult check(String persistenceId, EntryVisitor visitor, LongConsumer progress)
       throws IOException {
     LogFileChecker log = new LogFileChecker(journalFolder(persistenceId), visitor, progress);
-    int looks = 0;
+    int attempts = 0;
     int vanished = 0;
     while (true) {
       try {
         LogCheckResult found = log.check();
         boolean inUse = use() == UsageState.IN_USE;
-        if (found.damage().isEmpty() || ++looks == LOOKS || !inUse) {
+        if (found.damage().isEmpty() || ++attempts == MAX_ATTEMPTS || !inUse) {
           return inUse
               ? found.withoutUnfinished()
               : waiting().completing(LogFolderNames.encode(persistenceId), found);
@@ -188,7 +192,7 @@ public final class ReadOnlyStorage {
       } catch (NoSuchFileException e) {
         // The segment was deleted while it was read; the remaining entries are in later
         // segments.
-        if (++vanished == VANISHED) {
+        if (++vanished == MAX_DELETED_SEGMENTS) {
           throw e;
         }
       }

@@ -32,23 +32,23 @@ public final class StorageScrubber {
   private static final Logger LOG = LoggerFactory.getLogger(StorageScrubber.class);
 
   /** Share of the interval that a scrub plans to use; the rest is a reserve for slower disks. */
-  private static final double SHARE = 0.8;
+  private static final double INTERVAL_SHARE = 0.8;
 
   /** Bytes between two pauses. */
-  private static final long AT_ONCE = 1 << 20;
+  private static final long BYTES_BETWEEN_PAUSES = 1 << 20;
 
   private static final String WORK = "The scrub of the disk";
 
   private final SegmentLogRegistry logs;
   private final SnapshotFiles snapshots;
   private final DamageListener listener;
-  private final LongConsumer rest;
+  private final LongConsumer pause;
   private final CountDownLatch stopped = new CountDownLatch(1);
   private double nanosForByte;
-  private long unpaid;
-  private Consumer<Exception> onFailure = it -> {};
+  private long bytesSincePause;
+  private Consumer<Exception> onFailure = failure -> {};
 
-  /** In the present round. */
+  /** Whether a check has failed during the current pass over the files. */
   private boolean hasFailed;
 
   public StorageScrubber(
@@ -56,21 +56,21 @@ public final class StorageScrubber {
     this.logs = logs;
     this.snapshots = snapshots;
     this.listener = listener;
-    this.rest = this::await;
+    this.pause = this::await;
   }
 
   /**
-   * @param rest waits for the given number of nanoseconds
+   * @param pause waits for the given number of nanoseconds
    */
   StorageScrubber(
       SegmentLogRegistry logs,
       SnapshotFiles snapshots,
       DamageListener listener,
-      LongConsumer rest) {
+      LongConsumer pause) {
     this.logs = logs;
     this.snapshots = snapshots;
     this.listener = listener;
-    this.rest = rest;
+    this.pause = pause;
   }
 
   /**
@@ -79,9 +79,9 @@ public final class StorageScrubber {
    */
   public void run(Duration interval, BackgroundFailures failures) {
     onFailure =
-        it -> {
+        failure -> {
           hasFailed = true;
-          failures.report(WORK, it);
+          failures.report(WORK, failure);
         };
     await(interval.toNanos() / 100);
     while (stopped.getCount() > 0) {
@@ -114,7 +114,7 @@ public final class StorageScrubber {
     for (String id : logs.persistenceIds()) {
       bytes += bytesIn(logs.folder(id));
     }
-    nanosForByte = SHARE * within.toNanos() / bytes;
+    nanosForByte = INTERVAL_SHARE * within.toNanos() / bytes;
     try {
       for (String id : logs.persistenceIds()) {
         check(id);
@@ -221,10 +221,10 @@ public final class StorageScrubber {
     if (stopped.getCount() == 0) {
       throw new CancellationException();
     }
-    unpaid += bytes;
-    if (unpaid >= AT_ONCE) {
-      rest.accept((long) (unpaid * nanosForByte));
-      unpaid = 0;
+    bytesSincePause += bytes;
+    if (bytesSincePause >= BYTES_BETWEEN_PAUSES) {
+      pause.accept((long) (bytesSincePause * nanosForByte));
+      bytesSincePause = 0;
     }
   }
 

@@ -1,6 +1,9 @@
 /**
- * Finds damage in a storage directory, whether or not it is in use. The broker restores a damaged
- * replica; this package does not. Start with {@code StorageScrubber} for a running node, or {@code
- * ReadOnlyStorage} for a stopped one.
+ * Finds damaged files in a storage directory without changing them. Repairs are left to {@code
+ * journal.repair}.
+ *
+ * <p>{@code StorageScrubber} rereads the files of a running node in the background, and {@code
+ * ReadOnlyStorage} reads a directory from outside for the command line tools. Both use {@code
+ * LogFileChecker}, which distinguishes damage from a write that a crash interrupted.
  */
 package io.tidemark.internal.journal.check;

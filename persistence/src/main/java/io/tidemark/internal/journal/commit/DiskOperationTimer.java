@@ -1,8 +1,9 @@
 package io.tidemark.internal.journal.commit;
 
 /**
- * Shows other threads how long a writer's current step on the disk has lasted. A long queue of
- * quick steps is only load, while one long step means that the disk hangs.
+ * Measures how long the current write or flush of a journal writer thread has been running, so that
+ * other threads can detect a hanging disk. It times single operations, because a long queue of fast
+ * operations only means high load.
  */
 public final class DiskOperationTimer {
   private static final long IDLE = Long.MIN_VALUE;

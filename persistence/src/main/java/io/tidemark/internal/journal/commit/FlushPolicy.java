@@ -1,6 +1,8 @@
 package io.tidemark.internal.journal.commit;
 
-/** When a write is acknowledged. */
+/**
+ * Determines whether the local journal acknowledges a write before or after flushing it to disk.
+ */
 public enum FlushPolicy {
   /** After a flush: an acknowledged write survives a power loss. Costs a share of an fsync. */
   EACH_COMMIT,

@@ -19,12 +19,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Writes a group of tasks, flushes them according to the flush policy, and then acknowledges them.
- * Not thread-safe: {@code JournalWriter} serializes the calls.
+ * Appends a group of journal writes to their logs, flushes them as the {@link FlushPolicy}
+ * requires, and then acknowledges them. Grouping lets many writes share one fsync.
  *
- * <p>With {@code each-commit}, a writer with a single busy log flushes that log. With several,
- * small writes also go into the write-ahead file, and one flush covers them all. Large writes are
- * flushed in their own logs, because writing them twice would cost more.
+ * <p>Each persistence ID has its own log files, so a group could still need one fsync per ID. Small
+ * writes to several logs are therefore also copied to the {@link WriteAheadLog}, and only that file
+ * is flushed. Large writes are flushed in their own logs, because writing them twice would cost
+ * more.
+ *
+ * <p>This class is not thread-safe; {@code JournalWriter} serializes the calls.
  */
 public final class GroupCommit {
   /**
@@ -32,20 +35,20 @@ public final class GroupCommit {
    * saves waking two threads. A partition writes at most this much at a time, and it takes about a
    * millisecond.
    */
-  private static final int QUICK = 2 << 20;
+  private static final int MAX_INLINE_BYTES = 2 << 20;
 
   /**
    * Largest such write, in bytes, for which space is zeroed ahead. Many logs with small writes can
    * then be flushed later without changing their files' sizes. Larger writes would cost too much,
    * since they write these bytes twice.
    */
-  private static final int SMALL = 16 * 1024;
+  private static final int MAX_PREZEROED_BYTES = 16 * 1024;
 
   /** If a small write into the page cache takes longer than this, the disk is overloaded. */
   private static final long SLOW_NANOS = 20_000_000;
 
   /** How long only the writer's thread writes after such a slow write. */
-  private static final long CAREFUL_NANOS = 200_000_000;
+  private static final long INLINE_PAUSE_NANOS = 200_000_000;
 
   /** From this many bytes in a group on, a log is flushed by itself. */
   static final int LARGE = 128 * 1024;
@@ -81,32 +84,32 @@ public final class GroupCommit {
   private final SegmentLogRegistry logs;
   private final WriteBufferPool buffers;
   private final FlushPolicy policy;
-  private final WriteAheadLog ahead;
-  private final Consumer<SegmentLog> unforced;
+  private final WriteAheadLog writeAheadLog;
+  private final Consumer<SegmentLog> onUnflushed;
   private final StorageMetrics metrics;
   private final DiskOperationTimer progress = new DiskOperationTimer();
   private int aheadGroupsLeft;
-  private long carefulUntilNanos = System.nanoTime();
+  private long inlinePausedUntilNanos = System.nanoTime();
 
   /**
-   * @param ahead the write-ahead file; null if the policy does not flush
-   * @param unforced receives each log that was acknowledged without a flush
+   * @param writeAheadLog the write-ahead file; null if the policy does not flush
+   * @param onUnflushed receives each log that was acknowledged without a flush
    */
   public GroupCommit(
       SegmentLogRegistry logs,
       WriteBufferPool buffers,
       FlushPolicy policy,
-      WriteAheadLog ahead,
-      Consumer<SegmentLog> unforced,
+      WriteAheadLog writeAheadLog,
+      Consumer<SegmentLog> onUnflushed,
       StorageMetrics metrics) {
     this.logs = logs;
     this.buffers = buffers;
     this.policy = policy;
-    this.ahead = ahead;
-    this.unforced = unforced;
+    this.writeAheadLog = writeAheadLog;
+    this.onUnflushed = onUnflushed;
     this.metrics = metrics;
-    if (ahead != null) {
-      logs.addLostWrites(ahead);
+    if (writeAheadLog != null) {
+      logs.addLostWrites(writeAheadLog);
     }
   }
 
@@ -131,7 +134,7 @@ public final class GroupCommit {
       force(group);
       forceNanos = System.nanoTime() - began;
     } else {
-      group.keySet().forEach(unforced);
+      group.keySet().forEach(onUnflushed);
     }
     count(group.values(), forceNanos);
     group.forEach(
@@ -166,7 +169,7 @@ public final class GroupCommit {
    * @param entries entries of a single log
    */
   boolean isQuick(List<EncodedAtomicWrite> entries) {
-    if (policy == FlushPolicy.EACH_COMMIT || carefulUntilNanos - System.nanoTime() > 0) {
+    if (policy == FlushPolicy.EACH_COMMIT || inlinePausedUntilNanos - System.nanoTime() > 0) {
       return false;
     }
     long bytes = 0;
@@ -176,7 +179,8 @@ public final class GroupCommit {
       }
       bytes += each.size();
     }
-    return bytes <= QUICK && logs.log(entries.get(0).persistenceId()).hasRoomFor((int) bytes);
+    return bytes <= MAX_INLINE_BYTES
+        && logs.log(entries.get(0).persistenceId()).hasRoomFor((int) bytes);
   }
 
   /**
@@ -189,8 +193,8 @@ public final class GroupCommit {
     try {
       for (EncodedAtomicWrite entries : all) {
         SegmentLog log = logs.log(entries.persistenceId());
-        log.append(entries, entries.size() <= SMALL);
-        unforced.accept(log);
+        log.append(entries, entries.size() <= MAX_PREZEROED_BYTES);
+        onUnflushed.accept(log);
         log.acknowledge(entries.lastSequenceNr());
         metrics.committed(entries.count(), entries.size(), 0);
       }
@@ -198,7 +202,7 @@ public final class GroupCommit {
       all.forEach(this::recycle);
       long now = System.nanoTime();
       if (now - began > SLOW_NANOS) {
-        carefulUntilNanos = now + CAREFUL_NANOS;
+        inlinePausedUntilNanos = now + INLINE_PAUSE_NANOS;
       }
     }
   }
@@ -209,12 +213,14 @@ public final class GroupCommit {
       for (EncodedAtomicWrite entries : task.entries()) {
         progress.stepBegins();
         SegmentLog log = logs.log(entries.persistenceId());
-        if (ahead != null && entries.boundary() == EncodedAtomicWrite.Boundary.ALL_FILES) {
-          ahead.erase();
+        if (writeAheadLog != null && entries.boundary() == EncodedAtomicWrite.Boundary.ALL_FILES) {
+          writeAheadLog.erase();
           aheadGroupsLeft = 0;
         }
         UnflushedWrite placed =
-            log.append(entries, policy == FlushPolicy.EACH_COMMIT || entries.size() <= SMALL);
+            log.append(
+                entries,
+                policy == FlushPolicy.EACH_COMMIT || entries.size() <= MAX_PREZEROED_BYTES);
         Written written = group.computeIfAbsent(log, it -> new Written());
         written.lastSequenceNr = entries.lastSequenceNr();
         if (placed != null) {
@@ -254,7 +260,7 @@ public final class GroupCommit {
     List<UnflushedWrite> all = new ArrayList<>();
     together.forEach(log -> all.addAll(group.get(log).placed));
     progress.stepBegins();
-    return ahead.write(all);
+    return writeAheadLog.write(all);
   }
 
   private void attempt(Written written, DiskOperation step) {
@@ -296,15 +302,15 @@ public final class GroupCommit {
 
   /** See {@link WriteAheadLog#retire}. */
   public void retireAhead() {
-    if (ahead != null) {
-      ahead.retire();
+    if (writeAheadLog != null) {
+      writeAheadLog.retire();
     }
   }
 
   /** See {@link WriteAheadLog#close}. */
   void closeAhead(boolean settled) throws IOException {
-    if (ahead != null) {
-      ahead.close(settled);
+    if (writeAheadLog != null) {
+      writeAheadLog.close(settled);
     }
   }
 

@@ -21,13 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A writer thread. In each round it commits all small writes in the queue as a group, and then at
- * most one large write. So a small write never waits for more than one large write, even while a
- * replica restores its data.
+ * A thread with a bounded queue that performs the local journal's disk writes, so that actors do
+ * not wait for the disk. In each round it commits all queued small writes as a group, and then at
+ * most one large write. Bulk traffic, such as a replica catching up, therefore delays the small
+ * writes of other persistence IDs by at most one large write.
  *
- * <p>The writes of a log keep their order, and a task runs after all writes that were submitted
- * before it. When the queue is full, the writer holds as many further tasks for a limited time.
- * Callers never block.
+ * <p>The writes of a persistence ID keep their order, and other work, such as a recovery, runs
+ * after all writes submitted before it. When the queue is full, a limited number of further tasks
+ * wait in an overflow queue, and fail after {@code tidemark.storage.queue.max-wait}.
  */
 public final class JournalWriter {
   private static final Logger LOG = LoggerFactory.getLogger(JournalWriter.class);
@@ -49,7 +50,7 @@ public final class JournalWriter {
   private final Thread thread;
 
   private final Deque<Task> queue = new ArrayDeque<>();
-  private final Deque<Task> held = new ArrayDeque<>();
+  private final Deque<Task> overflow = new ArrayDeque<>();
   private int queuedEntries;
   private long queuedBytes;
   private boolean closed;
@@ -135,10 +136,10 @@ public final class JournalWriter {
             System.nanoTime() + limits.maxWait().toNanos());
     if (closed) {
       abandon(task, "the storage is closed");
-    } else if (held.isEmpty() && fits(task)) {
+    } else if (overflow.isEmpty() && fits(task)) {
       enqueue(task);
-    } else if (held.size() < limits.entries()) {
-      held.add(task);
+    } else if (overflow.size() < limits.entries()) {
+      overflow.add(task);
     } else {
       abandon(task, "the journal's queue is full (tidemark.storage.queue)");
     }
@@ -158,12 +159,15 @@ public final class JournalWriter {
     notifyAll();
   }
 
-  /** Fails what was held for too long; called now and then, also while the disk hangs. */
+  /**
+   * Fails the tasks that have waited too long in the overflow queue. Called periodically, even
+   * while the disk hangs.
+   */
   public void expireHeld(long nowNanos) {
     List<Task> expired = new ArrayList<>();
     synchronized (this) {
-      while (!held.isEmpty() && held.peek().deadlineNanos() - nowNanos <= 0) {
-        expired.add(held.poll());
+      while (!overflow.isEmpty() && overflow.peek().deadlineNanos() - nowNanos <= 0) {
+        expired.add(overflow.poll());
       }
     }
     for (Task task : expired) {
@@ -221,7 +225,10 @@ public final class JournalWriter {
     }
   }
 
-  /** Waits for at least one task. Returns null when the writer is closed and its queue is empty. */
+  /**
+   * Waits for at least one task. Returns an empty round when the writer is closed and its queue is
+   * empty.
+   */
   private synchronized Round take() {
     while (queue.isEmpty() && !closed || busy) {
       try {
@@ -232,8 +239,8 @@ public final class JournalWriter {
     }
     busy = true;
     Round next = next();
-    while (!held.isEmpty() && fits(held.peek())) {
-      enqueue(held.poll());
+    while (!overflow.isEmpty() && fits(overflow.peek())) {
+      enqueue(overflow.poll());
     }
     return next;
   }

@@ -3,7 +3,10 @@ package io.tidemark.internal.journal.commit;
 import java.io.IOException;
 import java.util.List;
 
-/** The writers of one plugin instance. Each persistence ID always uses the same writer. */
+/**
+ * Distributes persistence IDs over the writer threads of one journal plugin. An ID always uses the
+ * same {@link JournalWriter}, which keeps its writes in order.
+ */
 public record JournalWriterPool(List<JournalWriter> all) {
   public JournalWriter of(String persistenceId) {
     return all.get(Math.floorMod(persistenceId.hashCode(), all.size()));

@@ -29,14 +29,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a group of writes durable with one flush, however many logs they belong to. All writes of a
- * writer go into one write-ahead file. Their segments are flushed later, before the file is reused.
+ * Makes writes to many logs durable with a single fsync. Each persistence ID has its own segment
+ * files, and flushing each of them for every commit would be slow. A journal writer thread
+ * therefore also appends the writes, with their positions in the segments, to one write-ahead file,
+ * and flushes only that. After a power loss, {@link WriteAheadReplay} restores the segments from
+ * it.
  *
- * <p>The file has the format of a segment. Each of its entries contains one write and the place in
- * the log's segment where it belongs. Two files take turns. With thousands of logs, one file can
- * fill up before the logs of the other are flushed. The file then grows up to {@link #GROWTH} times
- * its size, so that the writer need not flush each log separately. It does that only when the disk
- * is full. The writer's thread writes; a background thread flushes the segments.
+ * <p>Two files alternate. While one receives writes, a background thread <em>settles</em> the
+ * other: it flushes all logs with writes in that file. If this takes too long, the active file
+ * grows up to {@link #GROWTH} times its normal size. Beyond that, or after an I/O error, the caller
+ * has to flush each log separately.
+ *
+ * <p>Invariant: a file is reused or deleted only after each of its logs has been flushed or found
+ * to be damaged.
  */
 public final class WriteAheadLog implements LostWriteReplayer {
   private static final Logger LOG = LoggerFactory.getLogger(WriteAheadLog.class);
@@ -44,7 +49,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
   private static final int GROWTH = 8;
 
   /** How many files failed logs may keep in use before the other logs get no new file. */
-  private static final int HELD_BACK = 8;
+  private static final int MAX_RETAINED_FILES = 8;
 
   private final Path folder;
   private final long capacity;
@@ -53,7 +58,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
   private final WriteBufferPool buffers = new WriteBufferPool(4 << 20);
 
   /** Files with data that may not be in the segments yet, oldest first. */
-  private final List<Path> needed = new CopyOnWriteArrayList<>();
+  private final List<Path> unsettledFiles = new CopyOnWriteArrayList<>();
 
   private volatile BackgroundFailures failures = new BackgroundFailures(System::nanoTime);
   private Segment active;
@@ -62,7 +67,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
   /** Number of the last record, and of the last flushed record. */
   private long last;
 
-  private long forced;
+  private long lastFlushed;
 
   /** The log of the last record. The next record repeats it, in case the last one gets lost. */
   private String lastOwner = "/0";
@@ -103,11 +108,11 @@ public final class WriteAheadLog implements LostWriteReplayer {
         return false;
       }
       group.forEach(it -> activeLogs.add(it.log()));
-      EntryFormat.seal(records, active.header.salt(), last, forced);
+      EntryFormat.seal(records, active.header.salt(), last, lastFlushed);
       active.append(records, true);
       last += group.size();
       active.force();
-      forced = last;
+      lastFlushed = last;
       return true;
     } catch (IOException | RuntimeException | Error e) {
       failed(e);
@@ -166,7 +171,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
     }
   }
 
-  /** For failures that no write notices. */
+  /** Sets where to report failures that do not fail a write, and would otherwise go unnoticed. */
   public void reportTo(BackgroundFailures ofNode) {
     failures = ofNode;
   }
@@ -183,16 +188,18 @@ public final class WriteAheadLog implements LostWriteReplayer {
 
   private boolean makeRoom(long bytes) throws IOException {
     if (active == null || active.end() + bytes > capacity) {
-      takeTurns();
+      switchFiles();
     }
     return active != null && active.end() + bytes <= GROWTH * capacity;
   }
 
   /** Switches to the other file, unless some of its logs are not flushed yet. */
-  private void takeTurns() throws IOException {
+  private void switchFiles() throws IOException {
     Path used;
     synchronized (this) {
-      if (settling || needed.size() > HELD_BACK || retryAtNanos - System.nanoTime() > 0) {
+      if (settling
+          || unsettledFiles.size() > MAX_RETAINED_FILES
+          || retryAtNanos - System.nanoTime() > 0) {
         return;
       }
       used = spare;
@@ -211,7 +218,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
    * The new name and the new salt make its old records invalid.
    */
   private Segment begin(Path used) throws IOException {
-    SegmentHeader header = SegmentHeader.create(last + 1, forced, GROWTH * capacity);
+    SegmentHeader header = SegmentHeader.create(last + 1, lastFlushed, GROWTH * capacity);
     Path file = folder.resolve(header.fileName());
     DurableFiles.createDirectory(folder);
     if (used != null) {
@@ -226,7 +233,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
       DurableFiles.forceDirectory(folder);
       Segment next = new Segment(files, file, header, channel.size());
       failures.clear(work());
-      needed.add(file);
+      unsettledFiles.add(file);
       return next;
     } catch (IOException e) {
       DurableFiles.discard(file, e);
@@ -248,18 +255,18 @@ public final class WriteAheadLog implements LostWriteReplayer {
   }
 
   /**
-   * @param again whether the file can be reused
+   * @param reusable whether the file can be reused
    */
-  private synchronized void settle(Segment file, Set<SegmentLog> logs, boolean again) {
-    settling |= again;
-    background.execute(() -> settleAll(file, logs, again));
+  private synchronized void settle(Segment file, Set<SegmentLog> logs, boolean reusable) {
+    settling |= reusable;
+    background.execute(() -> settleAll(file, logs, reusable));
   }
 
   /** A log that fails keeps the file in use; the other logs get a new file. */
-  private void settleAll(Segment file, Set<SegmentLog> logs, boolean again) {
+  private void settleAll(Segment file, Set<SegmentLog> logs, boolean reusable) {
     List<SegmentLog> left = unsettled(logs);
-    Path settled = again && left.isEmpty() ? rename(file) : null;
-    if (again && !keepAsSpare(settled) && settled != null) {
+    Path settled = reusable && left.isEmpty() ? rename(file) : null;
+    if (reusable && !keepAsSpare(settled) && settled != null) {
       delete(settled);
     }
     if (settled == null) {
@@ -281,7 +288,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
     try {
       Files.move(file.file, settled, StandardCopyOption.ATOMIC_MOVE);
       files.forget(file.file);
-      needed.remove(file.file);
+      unsettledFiles.remove(file.file);
       return settled;
     } catch (IOException e) {
       LOG.debug("Write-ahead file {} is not reused: {}", file.file, e.toString());
@@ -309,7 +316,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
 
   private void removeWhenSettled(Segment file, List<SegmentLog> logs) {
     if (logs.isEmpty()) {
-      needed.remove(file.file);
+      unsettledFiles.remove(file.file);
       try {
         file.remove();
       } catch (IOException e) {
@@ -342,6 +349,6 @@ public final class WriteAheadLog implements LostWriteReplayer {
 
   @Override
   public void replay(Path folder, FileHandlePool files) throws IOException {
-    WriteAheadReplay.one(folder, needed, files);
+    WriteAheadReplay.one(folder, unsettledFiles, files);
   }
 }

@@ -16,8 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replays write-ahead files into the segments. It is idempotent: each record contains exactly the
- * bytes that its segment has or has lost.
+ * Copies the writes in {@link WriteAheadLog} files back into the logs' segment files, at startup or
+ * after a log's write or flush has failed. These writes were acknowledged when only the write-ahead
+ * file had been flushed, so the segments may have lost them.
+ *
+ * <p>Replay is idempotent, because it writes the original bytes to their original positions.
  */
 public final class WriteAheadReplay implements WriteAheadReader.Visitor {
   static final String SETTLED = ".settled";
@@ -68,15 +71,15 @@ public final class WriteAheadReplay implements WriteAheadReader.Visitor {
   private static void replay(List<Path> found, Path journal, DiskOperation unattributed)
       throws IOException {
     try (FileHandlePool files = new FileHandlePool(64)) {
-      WriteAheadReplay redo = new WriteAheadReplay(journal, files);
+      WriteAheadReplay replay = new WriteAheadReplay(journal, files);
       for (Path file : found) {
-        WriteAheadReader.read(file, redo);
+        WriteAheadReader.read(file, replay);
       }
-      redo.force();
-      if (!redo.complete) {
+      replay.force();
+      if (!replay.complete) {
         unattributed.run();
       }
-      LOG.info("Replayed {} bytes from {} write-ahead files", redo.bytes, found.size());
+      LOG.info("Replayed {} bytes from {} write-ahead files", replay.bytes, found.size());
     }
   }
 
@@ -84,7 +87,7 @@ public final class WriteAheadReplay implements WriteAheadReader.Visitor {
    * Replays the files for one log. The caller makes sure that no other thread writes to that log.
    */
   static void one(Path folder, List<Path> ahead, FileHandlePool files) throws IOException {
-    WriteAheadReplay redo = new WriteAheadReplay(folder.getParent(), files);
+    WriteAheadReplay replay = new WriteAheadReplay(folder.getParent(), files);
     String folderName = folder.getFileName().toString();
     for (Path file : ahead) {
       WriteAheadReader.read(
@@ -93,20 +96,20 @@ public final class WriteAheadReplay implements WriteAheadReader.Visitor {
             @Override
             public void on(Entry entry) throws IOException {
               if (entry.folder().equals(folderName)) {
-                redo.on(entry);
+                replay.on(entry);
               }
             }
 
             @Override
             public void damaged(Path of, long position, Entry entry) {
               if (entry != null && entry.folder().equals(folderName)) {
-                redo.damaged(of, position, entry);
+                replay.damaged(of, position, entry);
               }
             }
           });
     }
     // Recovery flushes only the last segments, and these files are reused after it.
-    redo.force();
+    replay.force();
   }
 
   @Override

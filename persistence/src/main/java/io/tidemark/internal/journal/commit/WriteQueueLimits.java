@@ -3,7 +3,8 @@ package io.tidemark.internal.journal.commit;
 import java.time.Duration;
 
 /**
- * Limits of a writer's queue.
+ * Bounds the queue of a {@link JournalWriter}, so that writes fail instead of exhausting memory
+ * when the disk is too slow. The values come from {@code tidemark.storage.queue}.
  *
  * @param entries maximum number of queued atomic writes
  * @param bytes maximum number of queued bytes; a single larger write is accepted when the queue is

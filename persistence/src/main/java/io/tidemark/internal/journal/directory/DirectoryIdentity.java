@@ -18,15 +18,20 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * {@code meta.properties}: the directory's format version, ID, broker and cluster.
+ * The content of a storage directory's {@code meta.properties} file. It prevents a node from
+ * starting with the data of another broker or cluster, or with formats that it cannot read, and
+ * lets the cluster recognize a replaced disk.
  *
  * @param formatVersion format version of the whole directory
  * @param directoryId random ID, created with the directory
  * @param brokerId the directory's broker; empty until a broker opens it
  * @param clusterId the data's cluster; empty until the broker joins one
- * @param generation of the controller quorum; 0 until its first forced recovery
- * @param refusedGeneration a higher one that began while the quorum still worked; 0 for none
- * @param level the highest one that the node has seen in its cluster
+ * @param generation increases when an operator forcibly recovers the controller quorum after the
+ *     loss of its majority; initially 0
+ * @param refusedGeneration a higher generation that this node must not join, because it was forced
+ *     while the old quorum still worked; 0 for none
+ * @param level the highest feature level (version of the data formats) that the node has seen in
+ *     its cluster
  */
 public record DirectoryIdentity(
     int formatVersion,

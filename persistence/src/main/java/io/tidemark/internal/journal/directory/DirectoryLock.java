@@ -19,8 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Locks a storage directory against other processes. The lock file also stores a short text for the
- * next process.
+ * Holds the file lock that keeps other processes and actor systems from using the same storage
+ * directory, which would corrupt its logs. The lock file also stores the {@link LastRunState}, from
+ * which the next process learns whether writes may have been lost.
  */
 public final class DirectoryLock implements AutoCloseable {
   public static final String FILE = "lock";

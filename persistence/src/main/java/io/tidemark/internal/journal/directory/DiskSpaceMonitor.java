@@ -13,11 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the free space on the disk of a storage directory.
+ * Watches the free space on the disk of a storage directory, and tells the node to reject
+ * producers' records below {@code tidemark.storage.min-free}.
  *
- * <p>A full disk must still accept writes that free space: snapshots, deletion marks and events,
- * and the files of a start. When space becomes low, a file of zeros therefore reserves some of it.
- * That file is deleted when the rest of the disk is full. Producers are rejected earlier.
+ * <p>Deleting records and restarting both require small writes, so a completely full disk could
+ * never be cleaned up. When space gets low, this class therefore creates a reserve file of up to 64
+ * MiB, and deletes that file once the rest of the disk is full.
  */
 public final class DiskSpaceMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceMonitor.class);
@@ -44,25 +45,26 @@ public final class DiskSpaceMonitor {
   private final Executor background;
   private final long total;
   private final long reserved;
-  private final long least;
-  private boolean making;
+  private final long minFreeBytes;
+  private boolean isCreatingReserve;
   private boolean warned;
   private volatile long freeBytes;
   private volatile int usedPercent;
   private volatile String refusal;
 
   /**
-   * @param least bytes that producers must leave free; less on a small disk
+   * @param minFreeBytes bytes that producers must leave free; less on a small disk
    * @param background creates the reserve file
    */
-  public DiskSpaceMonitor(Path directory, long least, Executor background) throws IOException {
+  public DiskSpaceMonitor(Path directory, long minFreeBytes, Executor background)
+      throws IOException {
     this.directory = directory;
     this.file = directory.resolve(RESERVE);
     this.store = Files.getFileStore(directory);
     this.background = background;
     this.total = store.getTotalSpace();
     this.reserved = Math.min(MOST_RESERVED, total / RESERVED_SHARE);
-    this.least = Math.min(least, total / LEAST_SHARE);
+    this.minFreeBytes = Math.min(minFreeBytes, total / LEAST_SHARE);
     look();
   }
 
@@ -80,21 +82,21 @@ public final class DiskSpaceMonitor {
     long free = store.getUsableSpace();
     long used = store.getTotalSpace() - store.getUnallocatedSpace();
     usedPercent = (int) (100.0 * used / Math.max(1, used + free));
-    long held = held();
-    if (held > 0 && free < reserved / 4) {
+    long reserveFileBytes = reserveFileBytes();
+    if (reserveFileBytes > 0 && free < reserved / 4) {
       LOG.warn("Disk of {} is full; using the reserve for snapshots and deletions", directory);
       Files.deleteIfExists(file);
-      free += held;
-      held = 0;
-    } else if (held < reserved && isWorthReserving(free + held)) {
-      make(free);
+      free += reserveFileBytes;
+      reserveFileBytes = 0;
+    } else if (reserveFileBytes < reserved && isWorthReserving(free + reserveFileBytes)) {
+      createReserve(free);
     }
-    long left = free + held - reserved;
+    long left = free + reserveFileBytes - reserved;
     freeBytes = left;
-    report(left < least ? describe(left) : null);
+    report(left < minFreeBytes ? describe(left) : null);
   }
 
-  private long held() throws IOException {
+  private long reserveFileBytes() throws IOException {
     try {
       return Files.size(file);
     } catch (NoSuchFileException e) {
@@ -106,7 +108,7 @@ public final class DiskSpaceMonitor {
     return free >= 2 * reserved && free <= Math.max(SCARCE * reserved, total / SCARCE_SHARE);
   }
 
-  private synchronized void make(long free) {
+  private synchronized void createReserve(long free) {
     if (!warned) {
       warned = true;
       LOG.warn(
@@ -114,13 +116,13 @@ public final class DiskSpaceMonitor {
           directory,
           free / MIB);
     }
-    if (!making) {
-      making = true;
-      background.execute(this::fill);
+    if (!isCreatingReserve) {
+      isCreatingReserve = true;
+      background.execute(this::fillReserve);
     }
   }
 
-  private void fill() {
+  private void fillReserve() {
     try (FileChannel channel = DurableFiles.openOrCreate(file)) {
       for (long at = channel.size(); at < reserved; at += MIB) {
         SegmentFiles.writeZeros(channel, at, Math.min(reserved, at + MIB));
@@ -130,14 +132,14 @@ public final class DiskSpaceMonitor {
       LOG.debug("Reserve file {} is incomplete: {}", file, e.toString());
     }
     synchronized (this) {
-      making = false;
+      isCreatingReserve = false;
     }
   }
 
   private String describe(long left) {
     return ("Disk full: %s of %s MiB free in %s; this node rejects records until %s MiB are free"
             + " (tidemark.storage.min-free-space). Delete records or shorten their retention")
-        .formatted(Math.max(0, left) / MIB, total / MIB, directory, least / MIB);
+        .formatted(Math.max(0, left) / MIB, total / MIB, directory, minFreeBytes / MIB);
   }
 
   private void report(String next) {

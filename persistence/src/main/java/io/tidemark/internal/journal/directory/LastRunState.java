@@ -8,13 +8,18 @@ import java.util.TreeSet;
 import java.util.zip.CRC32C;
 
 /**
- * The state of the directory's last use, as recorded in the lock file.
+ * What a process records in the storage directory's lock file, so that the next process can tell
+ * whether acknowledged writes may have been lost.
+ *
+ * <p>Unflushed writes survive a process crash in the kernel's page cache, but not a crash of the
+ * host. If the shutdown was not clean and the boot ID has changed, the journal plugins that
+ * acknowledged before flushing are therefore considered incomplete.
  *
  * @param bootId the kernel's boot ID; {@code unknown} if there is none
  * @param unflushed journals that have acknowledged writes before a flush since the last clean
  *     shutdown
- * @param lossy those of them that may have lost writes in a power loss, until the loss was reported
- *     and accepted; {@link #ALL} for every journal
+ * @param lossy journals that may have lost writes, until the node confirms that it has reported the
+ *     loss; {@link #ALL} for every journal
  */
 record LastRunState(String bootId, Set<String> unflushed, Set<String> lossy) {
   static final String UNKNOWN = "unknown";

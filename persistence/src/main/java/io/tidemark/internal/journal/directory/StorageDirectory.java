@@ -18,10 +18,13 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The directory with all data of one node. It is locked while it is open.
+ * Opens and locks the directory that holds all data of one node, and checks that it belongs to this
+ * broker and cluster ({@link DirectoryIdentity}).
  *
- * <p>Its identity ({@code meta.properties}) has a random directory ID, and later also the broker
- * and the cluster to which the directory belongs.
+ * <p>It also determines whether acknowledged writes may have been lost since the last run, for
+ * example through a power loss or a removed folder. The controller must learn of that, or it could
+ * elect a leader that lacks committed records. A possible loss is therefore remembered across
+ * restarts until {@link #acceptStart} confirms that it has been reported.
  */
 public final class StorageDirectory implements AutoCloseable {
   /** How the directory's last use ended. This decides what may have been lost. */
@@ -33,9 +36,8 @@ public final class StorageDirectory implements AutoCloseable {
     /** The last process died, but the kernel kept running and has every completed write. */
     SAME_BOOT,
     /**
-     * The machine went down while a process used the directory, and {@link #acceptStart} has not
-     * been called since. That process may be an earlier one that left acknowledged writes
-     * unflushed.
+     * The host went down while a process used the directory, and {@link #acceptStart} has not been
+     * called since. That process may be an earlier one that left acknowledged writes unflushed.
      */
     UNCLEAN
   }
@@ -59,19 +61,19 @@ public final class StorageDirectory implements AutoCloseable {
   /** Read without the lock, which is held while the disk writes. */
   private volatile DirectoryIdentity identity;
 
-  private LastRunState use;
+  private LastRunState runState;
   private boolean open = true;
 
   private StorageDirectory(
-      DirectoryLock lock, DirectoryIdentity identity, StartCondition start, LastRunState use)
+      DirectoryLock lock, DirectoryIdentity identity, StartCondition start, LastRunState runState)
       throws IOException {
     this.path = lock.directory();
     this.missing = LogFolderManifest.open(path.resolve(JOURNAL));
     this.lock = lock;
     this.identity = identity;
     this.start = start;
-    this.use = use;
-    this.flushedBefore = use.unflushed().isEmpty();
+    this.runState = runState;
+    this.flushedBefore = runState.unflushed().isEmpty();
   }
 
   /**
@@ -113,13 +115,16 @@ public final class StorageDirectory implements AutoCloseable {
       DirectoryLock lock, DirectoryIdentity identity, String bootId) throws IOException {
     Path path = lock.directory();
     String last = lock.read();
-    StartCondition end = lastShutdownKind(path, bootId, last);
-    LastRunState use = nextUse(end, bootId, last);
-    lock.write(use.encode());
+    StartCondition lastShutdown = lastShutdownKind(path, bootId, last);
+    LastRunState runState = nextRunState(lastShutdown, bootId, last);
+    lock.write(runState.encode());
     Files.deleteIfExists(path.resolve(CLEAN_MARKER));
-    forceNames(path);
+    flushDirectoryEntries(path);
     return new StorageDirectory(
-        lock, identity, use.lossy().isEmpty() ? end : StartCondition.UNCLEAN, use);
+        lock,
+        identity,
+        runState.lossy().isEmpty() ? lastShutdown : StartCondition.UNCLEAN,
+        runState);
   }
 
   /** The last recorded time, in ms since the epoch; empty for none, and 0 if it is unreadable. */
@@ -134,7 +139,10 @@ public final class StorageDirectory implements AutoCloseable {
     }
   }
 
-  /** The times of files cannot serve for this, because a wrong clock sets them, too. */
+  /**
+   * Records the time for {@link #recordedTime}. File modification times cannot be used instead,
+   * because a wrong clock sets them, too.
+   */
   public synchronized void recordTime(long ms) throws IOException {
     if (open) {
       DurableFiles.replace(
@@ -156,7 +164,7 @@ public final class StorageDirectory implements AutoCloseable {
    * The last process may have been killed after it created or removed a folder, but before it
    * flushed the change.
    */
-  private static void forceNames(Path path) throws IOException {
+  private static void flushDirectoryEntries(Path path) throws IOException {
     DurableFiles.forceDirectory(path);
     DurableFiles.forceEntryOf(path);
     for (Path folder : List.of(path.resolve(JOURNAL), path.resolve(SNAPSHOTS))) {
@@ -182,9 +190,10 @@ public final class StorageDirectory implements AutoCloseable {
   }
 
   /** Reported losses must be accepted. Until then, each new use inherits them. */
-  private static LastRunState nextUse(StartCondition end, String bootId, String lockFile) {
+  private static LastRunState nextRunState(
+      StartCondition lastShutdown, String bootId, String lockFile) {
     String boot = bootId.isEmpty() ? LastRunState.UNKNOWN : bootId;
-    if (end == StartCondition.NEW) {
+    if (lastShutdown == StartCondition.NEW) {
       return new LastRunState(boot, Set.of(), Set.of());
     }
     LastRunState last =
@@ -192,8 +201,10 @@ public final class StorageDirectory implements AutoCloseable {
             .orElse(new LastRunState(boot, Set.of(), Set.of(LastRunState.ALL)));
     LastRunState next =
         new LastRunState(
-            boot, end == StartCondition.SAME_BOOT ? last.unflushed() : Set.of(), last.lossy());
-    return end == StartCondition.UNCLEAN ? next.withLossy(last.unflushed()) : next;
+            boot,
+            lastShutdown == StartCondition.SAME_BOOT ? last.unflushed() : Set.of(),
+            last.lossy());
+    return lastShutdown == StartCondition.UNCLEAN ? next.withLossy(last.unflushed()) : next;
   }
 
   private static String kernelBootId() {
@@ -288,25 +299,25 @@ public final class StorageDirectory implements AutoCloseable {
    * acknowledge, even if their settings have changed since.
    */
   public synchronized boolean isComplete(String journals) {
-    return use.lossy().stream()
-        .noneMatch(it -> it.equals(LastRunState.ALL) || it.startsWith(journals));
+    return runState.lossy().stream()
+        .noneMatch(journal -> journal.equals(LastRunState.ALL) || journal.startsWith(journals));
   }
 
   /** Records that this journal acknowledges writes before they are flushed. */
   public synchronized void acknowledgesUnflushed(String journal) throws IOException {
-    if (open && !use.unflushed().contains(journal)) {
-      record(use.withUnflushed(journal));
+    if (open && !runState.unflushed().contains(journal)) {
+      record(runState.withUnflushed(journal));
     }
   }
 
   /** Records that any log may lack writes that were acknowledged and flushed. */
   public synchronized void lostFlushed() throws IOException {
-    record(use.withLossy(Set.of(LastRunState.ALL)));
+    record(runState.withLossy(Set.of(LastRunState.ALL)));
   }
 
   private void record(LastRunState next) throws IOException {
     lock.write(next.encode());
-    use = next;
+    runState = next;
   }
 
   /** Returns whether earlier processes have flushed everything that they wrote. */
@@ -333,7 +344,7 @@ public final class StorageDirectory implements AutoCloseable {
    */
   public synchronized void acceptStart() throws IOException {
     if (open) {
-      record(new LastRunState(use.bootId(), use.unflushed(), Set.of()));
+      record(new LastRunState(runState.bootId(), runState.unflushed(), Set.of()));
       if (!missing.isEmpty()) {
         LogFolderManifest.forget(journal(), missing);
       }

@@ -1,5 +1,9 @@
 /**
- * A node's storage directory: its identity, its lock and its free disk space. The logs in it are in
- * {@code journal.log}. Start with {@code StorageDirectory}.
+ * Manages a node's storage directory as a whole. Start with {@code StorageDirectory}.
+ *
+ * <p>At startup, it ensures that no other process uses the directory ({@code DirectoryLock}) and
+ * that it belongs to this node ({@code DirectoryIdentity}), and finds out whether acknowledged
+ * writes may have been lost ({@code LastRunState}, {@code LogFolderManifest}). {@code
+ * DiskSpaceMonitor} then watches the free space.
  */
 package io.tidemark.internal.journal.directory;

@@ -2,7 +2,10 @@ package io.tidemark.internal.journal.files;
 
 import java.io.IOException;
 
-/** A step that can fail with a disk error. */
+/**
+ * An action like {@link Runnable} that may throw an {@link IOException}, for passing file
+ * operations as callbacks.
+ */
 @FunctionalInterface
 public interface DiskOperation {
   void run() throws IOException;

@@ -21,7 +21,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 
-/** File operations that are durable when they return. Only the owner can access the files. */
+/**
+ * File system helpers for changes that must survive a power loss, such as creating a directory or
+ * replacing a file atomically. These operations flush the parent directory too, because flushing a
+ * file does not make its name durable. New files and directories are accessible only to the user
+ * who runs the process.
+ */
 public final class DurableFiles {
   private DurableFiles() {}
 

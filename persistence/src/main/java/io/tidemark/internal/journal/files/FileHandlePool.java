@@ -15,8 +15,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A pool of open file handles. When it is full, it closes the handle that has been unused for
- * longest. It never closes a handle in use, so the limit can be exceeded by the number of threads.
+ * Limits the number of open files, because a node can have more segment files than the operating
+ * system lets it open. When the pool is full, it closes the least recently used handle. It never
+ * closes a handle in use, so the limit can be exceeded by the number of threads.
  *
  * <p>Readers and writers use separate handles. An interrupt closes the handle that the thread is
  * using, and an interrupted reader must not fail a write.
@@ -48,9 +49,9 @@ public final class FileHandlePool implements AutoCloseable {
   }
 
   /** How long the pool stays smaller after the process had too many open files. */
-  private static final long SHORT_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long REDUCED_LIMIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private final int most;
+  private final int configuredLimit;
   private int limit;
   private long raiseAtNanos;
   private final Map<Key, Handle> handles = new LinkedHashMap<>(64, 0.75f, true);
@@ -58,7 +59,7 @@ public final class FileHandlePool implements AutoCloseable {
   private volatile IOException unusable;
 
   public FileHandlePool(int limit) {
-    this.most = limit;
+    this.configuredLimit = limit;
     this.limit = limit;
   }
 
@@ -110,13 +111,13 @@ public final class FileHandlePool implements AutoCloseable {
    */
   private synchronized void trimTo(int handles) {
     limit = Math.min(limit, handles);
-    raiseAtNanos = System.nanoTime() + SHORT_NANOS;
+    raiseAtNanos = System.nanoTime() + REDUCED_LIMIT_NANOS;
   }
 
   private void raiseLimit() {
-    if (limit < most && System.nanoTime() - raiseAtNanos > 0) {
-      limit = Math.min(most, limit * 2);
-      raiseAtNanos = System.nanoTime() + SHORT_NANOS;
+    if (limit < configuredLimit && System.nanoTime() - raiseAtNanos > 0) {
+      limit = Math.min(configuredLimit, limit * 2);
+      raiseAtNanos = System.nanoTime() + REDUCED_LIMIT_NANOS;
     }
   }
 

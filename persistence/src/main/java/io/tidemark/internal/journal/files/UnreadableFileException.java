@@ -6,7 +6,11 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** The disk has failed to read a file, as it does at a bad sector. */
+/**
+ * Thrown when the disk fails to read a file, for example at a bad sector. Unlike other I/O errors,
+ * it counts as {@link LogDamage}, so a replica's log is repaired as it would be after a checksum
+ * mismatch.
+ */
 public final class UnreadableFileException extends IOException implements LogDamage {
   private static final long serialVersionUID = 1L;
 

@@ -17,14 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes entries in the background, one file after the other, with pauses. Without pauses, a file
- * system that removes many large files blocks all other writes, even those of other nodes on the
- * machine. After a failure it retries until the disk accepts the deletion, because a full disk
- * would otherwise stay full.
+ * Removes the files of deleted journal entries and logs in the background, one file after the
+ * other, with pauses. Without pauses, a file system that removes many large files blocks all other
+ * writes, even those of other nodes on the same host. After a failure it retries until the disk
+ * accepts the deletion, because a full disk would otherwise stay full.
  */
 public final class BackgroundDeleter {
   /** Length of the pause after each removal, as a multiple of the time that the removal took. */
-  private static final int REST = 3;
+  private static final int PAUSE_FACTOR = 3;
 
   private static final Logger LOG = LoggerFactory.getLogger(BackgroundDeleter.class);
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -33,7 +33,7 @@ public final class BackgroundDeleter {
   private final BackgroundFailures failures;
 
   /** Monotonic clock; only the background thread uses it. */
-  private long restUntilNanos = System.nanoTime();
+  private long pausedUntilNanos = System.nanoTime();
 
   private boolean failing;
 
@@ -120,11 +120,11 @@ public final class BackgroundDeleter {
 
   private void removeNext(Removal files, CompletableFuture<Void> done) throws IOException {
     long began = System.nanoTime();
-    if (began - restUntilNanos < 0) {
-      run(restUntilNanos - began, done, () -> removeNext(files, done));
+    if (began - pausedUntilNanos < 0) {
+      run(pausedUntilNanos - began, done, () -> removeNext(files, done));
     } else if (files.next()) {
       long ended = System.nanoTime();
-      restUntilNanos = ended + REST * (ended - began);
+      pausedUntilNanos = ended + PAUSE_FACTOR * (ended - began);
       removeNext(files, done);
     } else {
       failing = false;

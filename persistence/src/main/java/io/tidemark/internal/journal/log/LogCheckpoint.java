@@ -10,15 +10,19 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * Facts about a log that its segments do not contain, stored in a small file that is replaced
- * atomically.
+ * Records how far the journal entries of one persistence ID have been deleted and flushed. It is
+ * stored in the file {@code marks} in the log's folder, which is replaced atomically.
+ *
+ * <p>The segment files alone cannot show whether missing entries were deleted on purpose, or
+ * whether an unreadable last entry had been flushed. The checkpoint answers both questions, and
+ * lets recovery skip the entries before it.
  *
  * @param deleted highest deleted sequence number; 0 if none is deleted
  * @param durable an unreadable entry up to here is damage, and never an unfinished write; also the
  *     highest sequence number of a log whose segments are all deleted
  * @param position the log's end in its last segment at that time; a recovery reads from there on. 0
  *     if the entry was acknowledged but may be lost
- * @param salt the salt of that segment
+ * @param salt the random number that identifies that segment
  */
 public record LogCheckpoint(long deleted, long durable, long position, int salt) {
   public static final LogCheckpoint NONE = new LogCheckpoint(0, 0, 0, 0);
@@ -48,7 +52,7 @@ public record LogCheckpoint(long deleted, long durable, long position, int salt)
   }
 
   /**
-   * The marks of a log that is completely flushed.
+   * The checkpoint of a log that is completely flushed.
    *
    * @param last the log's last segment; null if there is none
    */
@@ -64,8 +68,8 @@ public record LogCheckpoint(long deleted, long durable, long position, int salt)
   }
 
   /**
-   * All entries up to here were valid and on disk. Returns 0 for marks that only claim entries,
-   * which may be lost.
+   * All entries up to here were valid and on disk. Returns 0 for a checkpoint from {@link #claim},
+   * whose entries may be lost.
    */
   long checked() {
     return position > 0 ? durable : 0;
@@ -79,18 +83,18 @@ public record LogCheckpoint(long deleted, long durable, long position, int salt)
     if (!DurableFiles.exists(folder)) {
       return;
     }
-    // An earlier start may have written these marks and failed to flush them. The reason for the
-    // claim will be deleted now.
+    // An earlier start may have written this checkpoint without flushing it. Flush it now, because
+    // the write-ahead file that proves the loss is about to be deleted.
     DurableFiles.forceDirectory(folder);
-    LogCheckpoint marks;
+    LogCheckpoint checkpoint;
     try {
-      marks = read(folder.getFileName().toString(), folder);
+      checkpoint = read(folder.getFileName().toString(), folder);
     } catch (DamagedLogException e) {
       // The log's own recovery reports the damage.
       return;
     }
-    if (sequenceNr > Math.max(marks.deleted(), marks.durable())) {
-      new LogCheckpoint(marks.deleted(), sequenceNr, 0, 0).write(folder);
+    if (sequenceNr > Math.max(checkpoint.deleted(), checkpoint.durable())) {
+      new LogCheckpoint(checkpoint.deleted(), sequenceNr, 0, 0).write(folder);
     }
   }
 

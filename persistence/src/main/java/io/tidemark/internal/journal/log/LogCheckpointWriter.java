@@ -9,16 +9,18 @@ import java.nio.file.Path;
 import java.util.function.Supplier;
 
 /**
- * Records on disk how far a log is flushed and how far it is deleted. Also removes segments that
- * are no longer needed. Guarded by the lock for the log's flushes, so writers do not wait for the
- * disk.
+ * Writes the {@link LogCheckpoint} of a {@link SegmentLog}, which records how far the log is
+ * flushed and deleted, and removes the segment files that contain only deleted entries.
+ *
+ * <p>Callers hold the log's flush lock. Appends use a different lock, so they can continue during
+ * these slow file operations.
  */
 final class LogCheckpointWriter {
   private final String persistenceId;
   private final Path folder;
   private final FileHandlePool files;
 
-  private volatile LogCheckpoint marks = LogCheckpoint.NONE;
+  private volatile LogCheckpoint checkpoint = LogCheckpoint.NONE;
 
   /** The segment whose file is being removed; kept until the removal succeeds. */
   private Segment removing;
@@ -29,28 +31,28 @@ final class LogCheckpointWriter {
     this.files = files;
   }
 
-  /** Sets the marks that were found when the log was opened. */
+  /** Sets the checkpoint that was found when the log was opened. */
   void opened(LogCheckpoint found) {
-    marks = found;
+    checkpoint = found;
     removing = null;
   }
 
   long deleted() {
-    return marks.deleted();
+    return checkpoint.deleted();
   }
 
-  /** The log must be flushed up to these marks. */
+  /** The log must be flushed up to this checkpoint. */
   void store(LogCheckpoint reached) throws IOException {
-    if (reached.durable() > 0 && !reached.equals(marks)) {
-      marks = files.opening(() -> write(reached));
+    if (reached.durable() > 0 && !reached.equals(checkpoint)) {
+      checkpoint = files.opening(() -> write(reached));
     }
   }
 
   /**
-   * @param assumed null to write the known marks
+   * @param assumed null to write the current checkpoint
    */
   void restore(LogCheckpoint assumed) throws IOException {
-    LogCheckpoint restored = assumed == null ? marks : assumed;
+    LogCheckpoint restored = assumed == null ? checkpoint : assumed;
     if (restored.durable() > 0) {
       write(restored);
     }

@@ -12,7 +12,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What all logs of a storage directory share. Thread-safe. */
+/**
+ * Holds the resources that all {@link SegmentLog}s of a storage directory share: segment size
+ * settings, file handles, metrics, write-ahead files and the background executor. It also lets many
+ * new logs share one flush of their parent directory. This class is thread-safe.
+ */
 final class LogContext {
   private final Path folder;
   private final SegmentSizes sizes;

@@ -6,8 +6,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Why a log rejects writes. After a failed write or flush, the state on disk is unknown. Guarded by
- * its log, except {@link #isPresent}, which any thread may call.
+ * Remembers that a write or flush of a {@link SegmentLog} has failed, and rejects further writes
+ * until the log has been recovered. The content of the files is unknown after such a failure, so
+ * appending could leave a gap before acknowledged entries.
+ *
+ * <p>Callers hold the log's lock, except for {@link #isPresent}.
  */
 final class LogFailure {
   private static final Logger LOG = LoggerFactory.getLogger(LogFailure.class);

@@ -9,8 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repairs a log's files when the log is opened and after a failure. Stores what a later process
- * must know about the failure. Guarded by its log.
+ * Runs {@link LogRecovery} when a {@link SegmentLog} is first opened, and again after an I/O error.
+ * In the second case, it first restores entries from the write-ahead files.
+ *
+ * <p>It also records on disk when acknowledged entries may have been lost, because after a restart
+ * the shortened log would otherwise look complete. Callers hold the log's lock.
  */
 final class LogFailureRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(LogFailureRecovery.class);

@@ -8,14 +8,18 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The files of a log, opened at the first use and again after a failure. Guarded by both locks of
- * the log, except {@link #segments}, which any thread may call.
+ * Manages the lifecycle of a {@link SegmentLog}'s segment files: it recovers them on first use and
+ * after an I/O error, and releases them when the log's folder is moved away. Opening them on demand
+ * spares a starting node from reading unused logs.
+ *
+ * <p>Changes require both the log's append lock and its flush lock. Any thread may call {@link
+ * #segments}.
  */
 final class LogFiles {
   private final String persistenceId;
   private final Path folder;
   private final LogContext context;
-  private final LogFailureRecovery repair;
+  private final LogFailureRecovery recovery;
 
   /** Null until the files are open. */
   private volatile SegmentChain segments;
@@ -26,7 +30,7 @@ final class LogFiles {
     this.persistenceId = persistenceId;
     this.folder = folder;
     this.context = context;
-    this.repair = new LogFailureRecovery(persistenceId, folder, context);
+    this.recovery = new LogFailureRecovery(persistenceId, folder, context);
   }
 
   /** Null until the files are open. */
@@ -43,7 +47,7 @@ final class LogFiles {
   void open(LogEndSequenceNumbers end, Consumer<LogCheckpoint> opened) throws IOException {
     long began = System.nanoTime();
     LogRecovery.Recovered recovered =
-        segments == null ? repair.open() : repair.reopen(end.known(), end.settled());
+        segments == null ? recovery.open() : recovery.reopen(end.known(), end.settled());
     context.metrics().recovered(persistenceId, System.nanoTime() - began, recovered.scanned());
     cutBytes += recovered.cut();
     opened.accept(recovered.marks());
@@ -80,14 +84,14 @@ final class LogFiles {
     segments = next;
   }
 
-  void replace(RepairedSegment mended) throws IOException {
-    Segment segment = mended.moveIntoPlace(context.files());
+  void replace(RepairedSegment repaired) throws IOException {
+    Segment segment = repaired.moveIntoPlace(context.files());
     if (segments != null) {
-      segments.replace(segment, mended.last());
+      segments.replace(segment, repaired.last());
     }
   }
 
   void flushFailed() {
-    repair.flushFailed();
+    recovery.flushFailed();
   }
 }

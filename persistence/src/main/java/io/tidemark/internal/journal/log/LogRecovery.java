@@ -18,7 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovers the files of a log after a crash or a failure.
+ * Finds the end of one persistence ID's log in its segment files after a restart or an I/O error.
+ * It has to distinguish an interrupted write, which is safe to discard, from damage to flushed
+ * entries, which must be reported.
  *
  * <p>Every entry records how far the log was flushed when it was written. An unreadable entry at or
  * below the highest such number is damage. An unreadable entry above it was never safely on disk,
@@ -47,13 +49,13 @@ public final class LogRecovery {
   private final List<Segment> segments = new ArrayList<>();
 
   /** Segments whose headers were lost. */
-  private final List<Segment> headless = new ArrayList<>();
+  private final List<Segment> segmentsWithoutHeader = new ArrayList<>();
 
   /**
    * Index files that contain truncated entries. They must be deleted, or reads would look for new
    * entries at wrong positions.
    */
-  private final List<Path> overtaken = new ArrayList<>();
+  private final List<Path> staleIndexFiles = new ArrayList<>();
 
   /** Everything up to here was flushed at some time. */
   private long durable;
@@ -115,7 +117,7 @@ public final class LogRecovery {
     if (highest < durable) {
       throw damage(last.file, goodEnd, highest + 1, "unreadable entry that was flushed to disk");
     }
-    long cut = settle(first);
+    long cut = truncateAndFlush(first);
     return new Recovered(List.copyOf(segments), marks, highest, cut, scanned);
   }
 
@@ -150,7 +152,8 @@ public final class LogRecovery {
     List<Path> all = DurableFiles.list(folder);
     if (!all.isEmpty()) {
       // The files may have been created or renamed just before a crash, or a flush may have
-      // failed. So flush the directory before deleting segments: the marks that replace them must
+      // failed. So flush the directory before deleting segments: the checkpoint of their deletion
+      // must
       // survive a power loss.
       DurableFiles.forceDirectory(folder);
     }
@@ -193,7 +196,7 @@ public final class LogRecovery {
     }
     Segment segment = new Segment(files, file, header, Math.max(size, SegmentHeader.SIZE));
     if (!header.encode().equals(bytes)) {
-      headless.add(segment);
+      segmentsWithoutHeader.add(segment);
     }
     return segment;
   }
@@ -254,7 +257,7 @@ public final class LogRecovery {
       }
     }
     if (segment.endsAt(goodEnd)) {
-      overtaken.add(SegmentFiles.indexOf(segment.file));
+      staleIndexFiles.add(SegmentFiles.indexOf(segment.file));
     }
     scanned += cursor.position() - began;
   }
@@ -274,7 +277,7 @@ public final class LogRecovery {
     }
   }
 
-  private long settle(int first) throws IOException {
+  private long truncateAndFlush(int first) throws IOException {
     Segment last = segments.get(goodSegment);
     long cut = last.hasBytesBehind(goodEnd) ? last.allocated() - goodEnd : 0;
     boolean removed = segments.size() - 1 > goodSegment;
@@ -283,14 +286,14 @@ public final class LogRecovery {
       cut += unreachable.allocated();
       unreachable.remove();
     }
-    for (Path index : overtaken) {
+    for (Path index : staleIndexFiles) {
       removed |= Files.deleteIfExists(index);
     }
     if (removed) {
       DurableFiles.forceDirectory(folder);
     }
-    headless.retainAll(segments);
-    for (Segment segment : headless) {
+    segmentsWithoutHeader.retainAll(segments);
+    for (Segment segment : segmentsWithoutHeader) {
       segment.writeHeader();
     }
     for (Segment segment : segments.subList(first, segments.size())) {

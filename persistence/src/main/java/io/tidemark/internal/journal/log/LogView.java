@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.NavigableMap;
 
 /**
- * A reader's view of a log: all entries that were acknowledged when the view was created.
+ * Reads the entries of a {@link SegmentLog} without taking its locks, so that readers never delay
+ * writes. The view ends at the last entry that was acknowledged when it was created. A wrong
+ * checksum or a gap causes a {@link DamagedLogException}.
  *
  * @param segments the segments by first sequence number; shared with the log, which may delete
  *     segments meanwhile

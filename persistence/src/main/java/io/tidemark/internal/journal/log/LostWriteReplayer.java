@@ -4,7 +4,11 @@ import io.tidemark.internal.journal.files.FileHandlePool;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Files with copies of writes that segments may lack after a failure. */
+/**
+ * Restores a log's acknowledged writes from the write-ahead files after an I/O error, when the
+ * kernel may have dropped them from the log's segment files. {@code WriteAheadLog} implements this
+ * interface, which keeps this package from depending on it.
+ */
 public interface LostWriteReplayer {
   /**
    * Writes a log's entries into its segments and flushes them.

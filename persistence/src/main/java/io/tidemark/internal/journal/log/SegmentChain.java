@@ -20,11 +20,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * The segment files of an open log. Decides where the next entry goes and which files must be
- * flushed. Guarded by its log, except {@link #all}, which any thread may call.
+ * Keeps the ordered segment files of an open {@link SegmentLog}. It starts a new segment when the
+ * last one is full, tracks which files need a flush, and gives up the oldest segment once all its
+ * entries are deleted.
+ *
+ * <p>Callers hold the log's lock, except that any thread may read {@link #all}.
  */
 final class SegmentChain {
-  private static final long MUCH_UNFORCED = 8 << 20;
+  private static final long EARLY_FLUSH_BYTES = 8 << 20;
 
   private final String persistenceId;
   private final Path folder;
@@ -47,9 +50,9 @@ final class SegmentChain {
     this.spare = new PreallocatedSegment(folder, context.background());
     this.names = new UnflushedDirectoryEntries(folder, context);
     recovered.forEach(
-        it -> {
-          segments.put(it.header.firstSequenceNr(), it);
-          last = it;
+        segment -> {
+          segments.put(segment.header.firstSequenceNr(), segment);
+          last = segment;
         });
     context.metrics().segments(segments.size());
   }
@@ -65,8 +68,8 @@ final class SegmentChain {
   }
 
   /**
-   * Seals the entries, and returns the segment to which the caller must append them. A new segment
-   * is durable when its first entries and its {@link #names} are flushed.
+   * Fills in the entries' checksums, and returns the segment to which the caller must append them.
+   * A new segment is durable when its first entries and its {@link #names} are flushed.
    */
   Segment prepareAppend(EncodedAtomicWrite write, LogEndSequenceNumbers end) throws IOException {
     Segment segment = context.files().opening(() -> segmentFor(write, end));
@@ -80,10 +83,10 @@ final class SegmentChain {
   private Segment segmentFor(EncodedAtomicWrite write, LogEndSequenceNumbers end)
       throws IOException {
     int bytes = write.size();
-    boolean early =
+    boolean rollsEarly =
         write.boundary() != EncodedAtomicWrite.Boundary.NONE && last != null && !last.isEmpty();
     SegmentSizes sizes = context.sizes();
-    if (!early && last != null && last.hasRoomFor(bytes)) {
+    if (!rollsEarly && last != null && last.hasRoomFor(bytes)) {
       if (sizes.isLarge(last.header.capacity()) && last.end() > last.header.capacity() / 2) {
         spare.prepare(sizes.next(last.header.capacity()));
       }
@@ -93,7 +96,7 @@ final class SegmentChain {
     // Segments do not grow when they end before they are half full.
     long capacity =
         Math.max(
-            sizes.next(early && last.end() <= before / 2 ? last.end() : before),
+            sizes.next(rollsEarly && last.end() <= before / 2 ? last.end() : before),
             SegmentHeader.SIZE + bytes);
     if (last == null) {
       LogFolderNames.create(folder, persistenceId, false);
@@ -139,7 +142,7 @@ final class SegmentChain {
    * too much at once would delay all other writes. Returns true only once for the same bytes.
    */
   boolean hasMuchUnforced() {
-    boolean much = unforcedBytes >= MUCH_UNFORCED;
+    boolean much = unforcedBytes >= EARLY_FLUSH_BYTES;
     unforcedBytes = much ? 0 : unforcedBytes;
     return much;
   }
@@ -164,10 +167,10 @@ final class SegmentChain {
   }
 
   /** Puts a flushed segment in the place of all that begin with one of its entries. */
-  void replace(Segment mended, long lastSequenceNr) throws IOException {
-    long first = mended.header.firstSequenceNr();
+  void replace(Segment repaired, long lastSequenceNr) throws IOException {
+    long first = repaired.header.firstSequenceNr();
     List<Segment> old = List.copyOf(segments.subMap(first, true, lastSequenceNr, true).values());
-    segments.put(first, mended);
+    segments.put(first, repaired);
     segments.subMap(first, false, lastSequenceNr, true).clear();
     last = segments.lastEntry().getValue();
     context.metrics().segments(1 - old.size());
@@ -177,7 +180,9 @@ final class SegmentChain {
     }
   }
 
-  /** The names that must be flushed too. */
+  /**
+   * The directory entries of new files, which must be flushed in addition to the files' content.
+   */
   UnflushedDirectoryEntries names() {
     return names;
   }

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The log of one persistence id.
+ * Stores the serialized events (entries) of one persistence ID in a folder of append-only segment
+ * files. Appending, flushing and acknowledging are separate steps, so that the journal can commit
+ * the writes of many logs as a group. A write must continue at the next sequence number, which
+ * stops a second actor with the same ID from corrupting the log.
  *
  * <p>After a failed write or flush, the log rejects all writes until {@link #recover} has checked
  * the files, because the state on disk is unknown. Readers see only acknowledged entries and need
@@ -41,7 +44,7 @@ public final class SegmentLog {
   /**
    * Held during a flush. So a thread that finds nothing to flush knows that the flush is complete.
    */
-  private final Object forcing = new Object();
+  private final Object flushLock = new Object();
 
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
@@ -60,7 +63,7 @@ public final class SegmentLog {
    * @return the highest sequence number; 0 for a log that never had entries
    */
   public long recover() throws IOException {
-    synchronized (forcing) {
+    synchronized (flushLock) {
       synchronized (this) {
         openFiles();
         failure.clear();
@@ -75,7 +78,7 @@ public final class SegmentLog {
    * still rejects writes until its writer has recovered it.
    */
   public void settle() throws IOException {
-    synchronized (forcing) {
+    synchronized (flushLock) {
       if (!failure.isPresent()) {
         force();
         return;
@@ -102,7 +105,7 @@ public final class SegmentLog {
    * progress.
    */
   public void resetToEmpty(DiskOperation removal) throws IOException {
-    synchronized (forcing) {
+    synchronized (flushLock) {
       synchronized (this) {
         removal.run();
         failure.clear();
@@ -119,7 +122,7 @@ public final class SegmentLog {
    * finds an empty log that rejects writes.
    */
   void remove(DiskOperation removal) throws IOException {
-    synchronized (forcing) {
+    synchronized (flushLock) {
       synchronized (this) {
         resetToEmpty(removal);
         files.stayEmpty();
@@ -182,7 +185,7 @@ public final class SegmentLog {
    * @return the last flushed sequence number
    */
   public long force() throws IOException {
-    synchronized (forcing) {
+    synchronized (flushLock) {
       List<Segment> dirty;
       SegmentChain chain;
       long upTo;
@@ -308,7 +311,7 @@ public final class SegmentLog {
    * #removeDeleted} frees their disk space, even after a restart.
    */
   void deleteTo(long sequenceNr) throws IOException {
-    synchronized (forcing) {
+    synchronized (flushLock) {
       open();
       Segment last;
       LogCheckpoint reached;
@@ -333,7 +336,7 @@ public final class SegmentLog {
    * @return whether a segment was removed
    */
   boolean removeDeleted() throws IOException {
-    synchronized (forcing) {
+    synchronized (flushLock) {
       return checkpoints.remove(this::takeDeletedSegment);
     }
   }
@@ -391,28 +394,30 @@ public final class SegmentLog {
   }
 
   /**
-   * Writes the marks again. An open log knows them, and ignores the argument.
+   * Rewrites the {@link LogCheckpoint} file during a repair. An open log knows its checkpoint, and
+   * ignores the argument.
    *
    * @param assumed for a log that cannot be opened
    */
   public void restoreMarks(LogCheckpoint assumed) throws IOException {
-    synchronized (forcing) {
+    synchronized (flushLock) {
       checkpoints.restore(isOpen() ? null : assumed);
     }
   }
 
-  /** Puts a mended segment in the place of the segments with the same entries. */
-  public void replace(RepairedSegment mended) throws IOException {
-    synchronized (forcing) {
+  /** Puts a repaired segment in the place of the segments with the same entries. */
+  public void replace(RepairedSegment repaired) throws IOException {
+    synchronized (flushLock) {
       synchronized (this) {
-        if (mended.last() <= deleted()) {
+        if (repaired.last() <= deleted()) {
           return;
         }
-        if (removed || isOpen() && !files.segments().hasBorderAfter(mended.last(), end.highest())) {
+        if (removed
+            || isOpen() && !files.segments().hasBorderAfter(repaired.last(), end.highest())) {
           throw new IOException("Log of [" + persistenceId + "] has changed during its repair");
         }
         try {
-          files.replace(mended);
+          files.replace(repaired);
         } catch (IOException | RuntimeException | Error e) {
           throw failed(e);
         }

@@ -20,7 +20,11 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The logs of all persistence ids of a storage directory. */
+/**
+ * Holds the single {@link SegmentLog} of each persistence ID in a storage directory, so that
+ * writers, readers and background tasks share the same state and locks. It creates a log on first
+ * use, and flushes all logs at shutdown.
+ */
 public final class SegmentLogRegistry implements JournalEntrySource {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentLogRegistry.class);
 
@@ -41,7 +45,7 @@ public final class SegmentLogRegistry implements JournalEntrySource {
     this.context = new LogContext(folder, sizes, files, metrics, background);
   }
 
-  /** For failures that no write notices. */
+  /** Sets where to report failures of background work, which no caller would otherwise see. */
   public void reportTo(BackgroundFailures failures) {
     context.reportTo(failures);
   }

@@ -6,15 +6,18 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The names of a log's folder and its new segments that are not flushed yet. A power loss can
- * remove such a name together with the file's content. Thread-safe: every caller of {@link #force}
- * returns only when the names are flushed.
+ * Tracks whether a log has created a folder or segment files whose parent directory has not been
+ * flushed yet. Until then, a power loss can remove a new file even if its content was flushed.
+ * Deferring the directory's fsync to the log's next flush keeps it out of the append.
+ *
+ * <p>This class is thread-safe: {@link #force} returns only when all earlier directory entries are
+ * durable.
  */
 final class UnflushedDirectoryEntries {
   private final Path folder;
   private final LogContext context;
-  private long given;
-  private long forced;
+  private long segmentsCreated;
+  private long segmentsFlushed;
 
   /** Number of this folder among all new folders; 0 if it is on disk. */
   private long folderNr;
@@ -29,7 +32,7 @@ final class UnflushedDirectoryEntries {
   }
 
   synchronized void ofSegment() {
-    given++;
+    segmentsCreated++;
   }
 
   /** Flushes all names that were added before this call. */
@@ -37,20 +40,20 @@ final class UnflushedDirectoryEntries {
     long upTo;
     long newFolder;
     synchronized (this) {
-      if (forced == given) {
+      if (segmentsFlushed == segmentsCreated) {
         return;
       }
-      upTo = given;
+      upTo = segmentsCreated;
       newFolder = folderNr;
     }
     if (newFolder > 0) {
       context.forceFolder(newFolder);
-      // Not before: a power loss that took the folder would be taken for a lost log.
+      // List the folder only once it is durable, or a power loss could look like a lost log.
       LogFolderManifest.add(folder);
     }
     DurableFiles.forceDirectory(folder);
     synchronized (this) {
-      forced = Math.max(forced, upTo);
+      segmentsFlushed = Math.max(segmentsFlushed, upTo);
       folderNr = folderNr == newFolder ? 0 : folderNr;
     }
   }

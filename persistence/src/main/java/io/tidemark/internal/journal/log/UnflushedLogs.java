@@ -7,7 +7,11 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs that were acknowledged before a flush. A background thread flushes them. */
+/**
+ * Flushes, in the background, the logs whose writes were acknowledged without an fsync under the
+ * flush policy {@code os}. This bounds what a power loss can remove. A log is flushed at each
+ * {@code os-flush-interval}, or earlier if 8 MiB have accumulated, and a failed flush is retried.
+ */
 public final class UnflushedLogs {
   private static final Logger LOG = LoggerFactory.getLogger(UnflushedLogs.class);
 

@@ -1,5 +1,6 @@
 /**
- * Counts what the storage does. The interface that applications implement is in {@code storage},
- * and the module {@code management} exports the counts. Start with {@code StorageCounters}.
+ * Counts the local journal's commits, flushes and recoveries in {@code StorageCounters}. The module
+ * {@code management} exports the counts, and applications can listen through {@code
+ * io.tidemark.common.StorageMetrics}.
  */
 package io.tidemark.internal.journal.metrics;

@@ -7,8 +7,13 @@ import scala.PartialFunction;
 import scala.runtime.BoxedUnit;
 
 /**
- * A store that saves a snapshot whole or not at all. After a failed save, Akka would delete all
- * snapshots with that sequence number. An earlier one may be all that is left of deleted events.
+ * A base class for snapshot stores whose saves are atomic, which disables Akka's cleanup after a
+ * failed save.
+ *
+ * <p>Akka normally deletes all snapshots with the failed snapshot's sequence number. That could
+ * remove an intact earlier snapshot with the same number, which is the only copy of the state if
+ * its events have been deleted. An atomic save leaves nothing to clean up, so this class only
+ * forwards the failure to the persistent actor.
  */
 public abstract class AtomicSnapshotStore extends SnapshotStore {
   @Override

@@ -27,7 +27,9 @@ import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Converts events to entries and back with Akka's serializers. It stores events without their tags.
+ * Converts the events of persistent actors to the local journal's binary entries and back, using
+ * Akka serialization. The journal has no queries by tag, so a tagged event is stored without its
+ * tags.
  */
 public final class JournalEventCodec {
   private final ExtendedActorSystem system;

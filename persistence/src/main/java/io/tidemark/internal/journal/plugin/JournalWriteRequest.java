@@ -17,11 +17,12 @@ import scala.collection.Iterator;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * A persistent actor's write request, and the answers to it.
+ * Wraps a persistent actor's write request to {@link SegmentJournal}, and sends the success,
+ * rejection or failure replies that Akka Persistence expects for each event.
  *
- * <p>Akka's base class sends each answer through two dispatcher tasks and an actor that restores
- * the order. That is not needed here. A persistent actor has only one request in flight, so the
- * thread that finishes the write can send all answers in order.
+ * <p>Akka's {@code AsyncWriteJournal} sends each answer through two dispatcher tasks and an actor
+ * that restores the order. That is not needed here. A persistent actor has only one request in
+ * flight, so the thread that finishes the write can send all answers in order.
  */
 final class JournalWriteRequest {
   private final WriteMessages request;

@@ -35,7 +35,8 @@ final class RelocatableActorDetector {
     this.expectsOthers =
         clustered
             && NODE_LISTS.stream()
-                .anyMatch(it -> config.hasPath(it) && config.getStringList(it).size() > 1);
+                .anyMatch(
+                    setting -> config.hasPath(setting) && config.getStringList(setting).size() > 1);
   }
 
   boolean contains(ActorRef actor) {

@@ -38,8 +38,10 @@ import scala.jdk.javaapi.FutureConverters;
 import scala.runtime.BoxedUnit;
 
 /**
- * The journal plugin. Its actor never blocks: the application's serializers run in the {@link
- * ElasticThreadPool}, and writers write and flush the events.
+ * The Akka Persistence journal plugin that stores events in segment files on the node's own disk.
+ * It holds the logs of Tidemark's replicas, and can also serve an application's persistent actors.
+ * So that the journal actor stays responsive, the application's serializers run in the {@link
+ * ElasticThreadPool}, and {@link JournalWriter} threads do the work that waits for the disk.
  *
  * <p>The journal rejects an event that cannot be serialized; its sequence number stays used. Any
  * other error fails the write and stops the persistent actor. The actor's recovery then finds out
@@ -52,7 +54,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
   private static final int BACKLOG = 64;
 
   private final String path;
-  private final RelocatableActorDetector movable;
+  private final RelocatableActorDetector relocatableActors;
   private final LocalStorage storage;
   private final JournalEventCodec codec;
   private final JournalWriterPool writers;
@@ -60,31 +62,33 @@ public final class SegmentJournal extends AsyncWriteJournal {
   private final ElasticThreadPool.TaskQueue serializers;
 
   /** A recovery or a deletion must not pass a write that is being serialized. */
-  private final PerEntitySequencer order = new PerEntitySequencer();
+  private final PerEntitySequencer sequencer = new PerEntitySequencer();
 
-  private final Object answering = new Object();
+  private final Object replyLock = new Object();
 
   /**
-   * Whether this instance writes the events that free disk space. Such writes may use the reserve
-   * of a full disk.
+   * Whether this instance stores the logs of partitions or of the controller quorum. Their events
+   * are needed to free disk space, so they may use the reserve of a full disk.
    */
-  private final boolean ownLogs;
+  private final boolean storesReplicatedLogs;
 
   /** Akka calls this; {@code path} is the path of this instance's configuration. */
   public SegmentJournal(Config config, String path) {
     ExtendedActorSystem system = (ExtendedActorSystem) context().system();
     this.path = path;
-    ownLogs = path.startsWith(PluginSettings.LOG_JOURNALS) || path.equals(PluginSettings.QUORUM);
-    if (ownLogs) {
-      // Already now, because Akka never repeats a constructor that has failed.
+    storesReplicatedLogs =
+        path.startsWith(PluginSettings.LOG_JOURNALS) || path.equals(PluginSettings.QUORUM);
+    if (storesReplicatedLogs) {
+      // Watch before anything can throw, because Akka does not retry a failed constructor.
       FatalFailureMonitor.get(system).watch(self());
     }
-    movable = new RelocatableActorDetector(system);
+    relocatableActors = new RelocatableActorDetector(system);
     storage = LocalStorage.get(context().system());
     codec = new JournalEventCodec(system, storage.buffers());
-    String sharing = path.replace(PluginSettings.LOG_JOURNALS, "tidemark.journal.");
-    Config settings = path.equals(sharing) ? config.atPath(path) : system.settings().config();
-    FlushPolicy policy = PluginSettings.flushPolicy(settings, sharing);
+    String writerSettingsPath = path.replace(PluginSettings.LOG_JOURNALS, "tidemark.journal.");
+    Config settings =
+        path.equals(writerSettingsPath) ? config.atPath(path) : system.settings().config();
+    FlushPolicy policy = PluginSettings.flushPolicy(settings, writerSettingsPath);
     if (policy == FlushPolicy.OS) {
       try {
         storage.directory().acknowledgesUnflushed(path);
@@ -93,10 +97,12 @@ public final class SegmentJournal extends AsyncWriteJournal {
             "Journal " + path + " cannot write to its storage directory: " + e, e);
       }
     }
-    writers = storage.writers(sharing, PluginSettings.writerCount(settings, sharing), policy);
+    writers =
+        storage.writers(
+            writerSettingsPath, PluginSettings.writerCount(settings, writerSettingsPath), policy);
     ElasticThreadPool pool = ApplicationDispatcher.pool(system);
     serializers = pool.newLane();
-    replays = ownLogs ? system.dispatchers().lookup(BLOCKING) : pool.newParallelLane();
+    replays = storesReplicatedLogs ? system.dispatchers().lookup(BLOCKING) : pool.newParallelLane();
   }
 
   @Override
@@ -111,13 +117,13 @@ public final class SegmentJournal extends AsyncWriteJournal {
   @Override
   public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
     if (message instanceof WriteMessages request) {
-      JournalWriteRequest write = new JournalWriteRequest(request, self(), answering);
+      JournalWriteRequest write = new JournalWriteRequest(request, self(), replyLock);
       if (isRefused(request.persistentActor())) {
         write.failed(refusal(request.persistentActor()));
-      } else if (ownLogs || write.writes().isEmpty()) {
+      } else if (storesReplicatedLogs || write.writes().isEmpty()) {
         write(write);
       } else {
-        order
+        sequencer
             .run(
                 write.writes().get(0).persistenceId(),
                 () -> CompletableFuture.runAsync(() -> write(write), serializers))
@@ -137,7 +143,8 @@ public final class SegmentJournal extends AsyncWriteJournal {
 
   /** Replicas are sharded, too, but each stays on the node that has its log. */
   private boolean isRefused(ActorRef persistentActor) {
-    return !ownLogs && (storage.isTemporary() || movable.contains(persistentActor));
+    return !storesReplicatedLogs
+        && (storage.isTemporary() || relocatableActors.contains(persistentActor));
   }
 
   private StorageException refusal(ActorRef actor) {
@@ -149,7 +156,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
   }
 
   private void write(JournalWriteRequest request) {
-    if (!ownLogs && storage.space().isInReserve()) {
+    if (!storesReplicatedLogs && storage.space().isInReserve()) {
       request.failed(new WriteRejectedException("Write rejected. " + storage.diskFull()));
       return;
     }
@@ -168,7 +175,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
         rejections.add(e);
       }
     }
-    if (!ownLogs) {
+    if (!storesReplicatedLogs) {
       // An interrupt that a serializer has left would close the file.
       Thread.interrupted();
     }
@@ -181,7 +188,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
     boolean done;
     try {
       done =
-          (ownLogs || serializers.waiting() <= BACKLOG)
+          (storesReplicatedLogs || serializers.waiting() <= BACKLOG)
               && writer.commitNow(entries, () -> request.succeeded(results));
     } catch (IOException | RuntimeException | Error e) {
       request.failed(e);
@@ -205,7 +212,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
   private <T> CompletionStage<T> inTurn(
       String persistenceId, Function<JournalWriter, CompletionStage<T>> call) {
     JournalWriter writer = writers.of(persistenceId);
-    return order
+    return sequencer
         .run(persistenceId, () -> CompletableFuture.completedFuture(call.apply(writer)))
         .thenCompose(started -> started);
   }
@@ -220,14 +227,16 @@ public final class SegmentJournal extends AsyncWriteJournal {
     SegmentLog log = storage.logs().log(persistenceId);
     // Never deletes events that are written after this call, even if the given number is higher.
     return FutureConverters.asScala(
-        inTurn(persistenceId, it -> it.run(() -> Math.min(toSequenceNr, log.acknowledged())))
+        inTurn(
+                persistenceId,
+                writer -> writer.run(() -> Math.min(toSequenceNr, log.acknowledged())))
             .thenCompose(to -> storage.delete(log, to)));
   }
 
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
     return FutureConverters.asScala(
-        inTurn(persistenceId, it -> it.recover(persistenceId))
+        inTurn(persistenceId, writer -> writer.recover(persistenceId))
             .thenApply(highest -> atLeast(persistenceId, fromSequenceNr, highest)));
   }
 

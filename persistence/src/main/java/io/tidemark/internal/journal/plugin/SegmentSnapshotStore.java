@@ -44,9 +44,13 @@ import scala.concurrent.Promise;
 import scala.runtime.BoxedUnit;
 
 /**
- * The snapshot store plugin. Its actor reads and writes one file at a time, on a dispatcher that
- * may block. The application's serializers run beside it. A snapshot becomes visible only after the
- * journal is flushed up to it, so recovery never finds a snapshot of lost events.
+ * The Akka Persistence snapshot store plugin that accompanies {@link SegmentJournal}, and keeps
+ * each snapshot in a local file. If the newest snapshot is damaged, it loads the previous one. File
+ * access runs on a dispatcher that may block, and the application's serializers run in a separate
+ * pool.
+ *
+ * <p>Invariant: a snapshot becomes visible only after the journal has been flushed up to it, so
+ * recovery never finds a snapshot of lost events.
  */
 public final class SegmentSnapshotStore extends AtomicSnapshotStore {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentSnapshotStore.class);
@@ -58,7 +62,7 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
 
   private record Stored(SnapshotMetadata metadata, Content content) {}
 
-  private final PerEntitySequencer order = new PerEntitySequencer();
+  private final PerEntitySequencer sequencer = new PerEntitySequencer();
   private final Executor serializers;
 
   /** Runs in the actor, so that no file changes after it has stopped. */
@@ -119,7 +123,7 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
             persistenceId,
             () ->
                 on(disk, () -> load(persistenceId, criteria))
-                    .thenApplyAsync(it -> it.map(this::deserialize), serializers))
+                    .thenApplyAsync(stored -> stored.map(this::deserialize), serializers))
         : Futures.future(
             () -> upToDate(persistenceId, load(persistenceId, criteria).map(this::deserialize)),
             ExecutionContext.fromExecutor(RECOVERIES));
@@ -140,10 +144,12 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
   }
 
   private SelectedSnapshot deserialize(Stored stored) {
-    Content it = stored.content();
+    Content content = stored.content();
     return SelectedSnapshot.create(
         stored.metadata(),
-        serialization.deserialize(it.payload(), it.serializerId(), it.manifest()).get());
+        serialization
+            .deserialize(content.payload(), content.serializerId(), content.manifest())
+            .get());
   }
 
   private Optional<Stored> load(String persistenceId, SnapshotSelectionCriteria criteria)
@@ -191,7 +197,9 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
     return inOrder(
         metadata.persistenceId(),
-        () -> on(serializers, () -> serialize(snapshot)).thenCompose(it -> save(metadata, it)));
+        () ->
+            on(serializers, () -> serialize(snapshot))
+                .thenCompose(content -> save(metadata, content)));
   }
 
   private Content serialize(Object snapshot) throws IOException {
@@ -248,7 +256,7 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
 
   private <T> Future<T> inOrder(String persistenceId, Supplier<CompletionStage<T>> call) {
     Promise<T> result = Futures.promise();
-    order
+    sequencer
         .run(persistenceId, call)
         .handle(
             (value, wrapper) ->

@@ -20,18 +20,22 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds intact batches in the files of a log, for a replica that has lost them. It needs no actor
- * of the log, so it also reads logs that are quarantined or cannot be recovered. Thread-safe.
+ * Searches this node's segment files for intact record batches that a replica needs to repair its
+ * log.
+ *
+ * <p>The local copy may be damaged too, in a different place. This class therefore reads the files
+ * directly and skips unreadable entries, which also works for a log whose actor cannot recover, or
+ * which has been moved aside for replacement. This class is thread-safe.
  */
 final class BatchSalvager {
-  private static final int MAX_PLACES = 16;
+  private static final int MAX_RESUME_POSITIONS = 16;
 
   private record FilePosition(Path file, long position) {}
 
   private record RangeRequest(Path folder, MissingRange range) {}
 
   /** Where the latest answers ended, because their receivers ask for the rest next. */
-  private final Map<RangeRequest, FilePosition> ends = new LinkedHashMap<>();
+  private final Map<RangeRequest, FilePosition> resumePositions = new LinkedHashMap<>();
 
   /** The cleaned event that was read last, for the same reason; null for none. */
   private FilePosition lastCleaned;
@@ -43,7 +47,7 @@ final class BatchSalvager {
     ByteArrayOutputStream found = new ByteArrayOutputStream();
     List<Path> segments = DamagedSegment.filesIn(folder);
     try (FileHandlePool files = new FileHandlePool(2)) {
-      FilePosition known = ends.remove(new RangeRequest(folder, range));
+      FilePosition known = resumePositions.remove(new RangeRequest(folder, range));
       int first = known == null ? -1 : segments.indexOf(known.file());
       long position = first < 0 ? SegmentHeader.SIZE : known.position();
       first = first < 0 ? lastBeginningUpTo(range.from(), segments, files) : first;
@@ -139,9 +143,9 @@ final class BatchSalvager {
   }
 
   private void remember(MissingRange rest, FilePosition place) {
-    ends.put(new RangeRequest(place.file().getParent(), rest), place);
-    if (ends.size() > MAX_PLACES) {
-      ends.remove(ends.keySet().iterator().next());
+    resumePositions.put(new RangeRequest(place.file().getParent(), rest), place);
+    if (resumePositions.size() > MAX_RESUME_POSITIONS) {
+      resumePositions.remove(resumePositions.keySet().iterator().next());
     }
   }
 

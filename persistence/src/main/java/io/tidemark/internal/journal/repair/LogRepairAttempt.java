@@ -25,11 +25,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One attempt to mend a replica's log, which may be in use meanwhile. It checks one segment after
- * the other. It copies a damaged one into a {@link RepairedSegment}, and replaces the lost events
- * on the way. Each step reads about one segment. Not thread-safe.
+ * Repairs the damaged segment files of one replica's log, which may stay in use meanwhile. It
+ * checks the segments in order, copies the readable entries of a damaged one into a {@link
+ * RepairedSegment}, and rebuilds the lost entries from other replicas' record batches.
  *
- * <p>Invariant: a file is deleted only when a flushed one has all of its readable entries.
+ * <p>The caller drives the repair in steps. Each step reads about one segment, and returns early if
+ * the caller has to fetch batches. This class is not thread-safe.
+ *
+ * <p>Invariant: a damaged file is deleted only after a replacement with all its readable entries
+ * has been flushed.
  */
 final class LogRepairAttempt implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogRepairAttempt.class);
@@ -70,16 +74,18 @@ final class LogRepairAttempt implements AutoCloseable {
   private final FileHandlePool files = new FileHandlePool(2);
   private final SegmentLog log;
   private final RepairBaseState base;
-  private ReplayState trail = new ReplayState();
+  private ReplayState replayed = new ReplayState();
 
   /** The events up to here are done; −1 before the first step. */
-  private long done = -1;
+  private long checkedUpTo = -1;
 
-  /** The trail after the damaged segment, in case that it stays as it is. */
-  private ReplayState unmended;
+  /**
+   * The replay state after the damaged segment, from which to continue if it cannot be repaired.
+   */
+  private ReplayState replayedIfSkipped;
 
   /** The copy in progress, its source, and the lost events at its end; null when there is none. */
-  private RepairedSegment mended;
+  private RepairedSegment repaired;
 
   private EntryCursor source;
   private LostEvents lost;
@@ -94,7 +100,7 @@ final class LogRepairAttempt implements AutoCloseable {
   LogRepairAttempt(SegmentLog log, RepairBaseState base) {
     this.log = log;
     this.base = base;
-    this.trail.state = base.state();
+    this.replayed.state = base.state();
   }
 
   /**
@@ -104,22 +110,22 @@ final class LogRepairAttempt implements AutoCloseable {
   RepairProgress step(ReplacementBatches supplied, boolean isStopped) throws IOException {
     List<RecordBatch> batches = supplied.batches();
     try {
-      if (done < 0) {
+      if (checkedUpTo < 0) {
         return begin();
       }
       if (lostCleaned != null && !batches.isEmpty()) {
         return addCleaned(supplied, isStopped);
       }
-      if (mended != null && !batches.isEmpty()) {
-        if (batches.get(0).baseOffset() < trail.nextOffset) {
+      if (repaired != null && !batches.isEmpty()) {
+        if (batches.get(0).baseOffset() < replayed.nextOffset) {
           return new RepairProgress.Impossible("another replica has merged the lost batches");
         }
         lost.add(batches);
         return copy();
       }
-      if (mended != null) {
+      if (repaired != null) {
         lacksCleaned |= lostCleaned != null;
-        trail = unmended;
+        replayed = replayedIfSkipped;
         endCopy();
       }
       RepairProgress progress = checkNext();
@@ -137,14 +143,14 @@ final class LogRepairAttempt implements AutoCloseable {
     if (!lostCleaned.add(supplied)) {
       return new RepairProgress.Rejected();
     }
-    if (lostCleaned.log() != trail.state) {
+    if (lostCleaned.log() != replayed.state) {
       if (!isStopped) {
         return new RepairProgress.NeedsStop();
       }
-      trail.state = lostCleaned.log();
-      base.replace(trail.state);
-      if (unmended.state.sequenceNr() == trail.state.sequenceNr()) {
-        unmended.state = trail.state;
+      replayed.state = lostCleaned.log();
+      base.replace(replayed.state);
+      if (replayedIfSkipped.state.sequenceNr() == replayed.state.sequenceNr()) {
+        replayedIfSkipped.state = replayed.state;
       }
     }
     return copy();
@@ -155,7 +161,7 @@ final class LogRepairAttempt implements AutoCloseable {
       return new RepairProgress.Impossible("no readable snapshot covers its deleted events");
     }
     base.restoreMarksAndSnapshots();
-    done = base.deleted();
+    checkedUpTo = base.deleted();
     return new RepairProgress.Advanced();
   }
 
@@ -163,13 +169,13 @@ final class LogRepairAttempt implements AutoCloseable {
     boolean isOpen = log.isOpen();
     // Before the files are listed, so that they have all events up to this end.
     long end = isOpen ? log.acknowledged() : base.durable();
-    done = Math.max(done, log.deleted());
+    checkedUpTo = Math.max(checkedUpTo, log.deleted());
     Path file = null;
-    long first = done + 1;
+    long first = checkedUpTo + 1;
     long last = Long.MAX_VALUE;
     for (Path each : DamagedSegment.filesIn(log.folder())) {
       long begin = SegmentFiles.firstSequenceNrIn(each);
-      if (begin > done + 1) {
+      if (begin > checkedUpTo + 1) {
         last = begin - 1;
         break;
       }
@@ -178,7 +184,7 @@ final class LogRepairAttempt implements AutoCloseable {
     }
     boolean isLast = last == Long.MAX_VALUE;
     DamagedSegment segment = file == null ? null : DamagedSegment.open(files, file);
-    ReplayState before = trail.copy();
+    ReplayState before = replayed.copy();
     long expected = first;
     boolean hasGap = false;
     EntryCursor cursor = segment == null ? null : segment.cursorAt(SegmentHeader.SIZE);
@@ -186,23 +192,23 @@ final class LogRepairAttempt implements AutoCloseable {
     while (cursor != null && expected <= upTo && cursor.search()) {
       hasGap |= cursor.sequenceNr() != expected;
       expected = cursor.sequenceNr() + 1;
-      trail.pass(cursor.entry());
+      replayed.pass(cursor.entry());
     }
     last = isLast ? Math.max(end, isOpen ? 0 : expected - 1) : last;
-    if (last <= done) {
+    if (last <= checkedUpTo) {
       return new RepairProgress.Finished();
     }
     long deleted = Math.max(base.deleted(), log.deleted());
-    if (first <= done && done > deleted || deleted > before.state.sequenceNr()) {
-      // The trail does not lead to this segment.
+    if (first <= checkedUpTo && checkedUpTo > deleted || deleted > before.state.sequenceNr()) {
+      // The replayed state lacks events before this segment, so it cannot tell what was lost.
       throw new IOException("files were deleted during the repair");
     }
     if (!hasGap && expected > last && !segment.isFaulty()) {
-      done = last;
+      checkedUpTo = last;
       return isLast ? new RepairProgress.Finished() : new RepairProgress.Advanced();
     }
-    unmended = trail;
-    trail = before;
+    replayedIfSkipped = replayed;
+    replayed = before;
     return beginCopy(file, first, isLast && isOpen ? sealedEndAfter(first) : last);
   }
 
@@ -219,7 +225,7 @@ final class LogRepairAttempt implements AutoCloseable {
   private RepairProgress beginCopy(Path file, long first, long last) throws IOException {
     base.save();
     LogFolderNames.create(log.folder(), log.persistenceId);
-    mended = new RepairedSegment(log.folder(), first, last);
+    repaired = new RepairedSegment(log.folder(), first, last);
     source = file == null ? null : DamagedSegment.open(files, file).cursorAt(SegmentHeader.SIZE);
     hasEntry = source != null && source.search();
     return copy();
@@ -227,8 +233,8 @@ final class LogRepairAttempt implements AutoCloseable {
 
   /** Copies entries until the segment is complete or batches are needed. */
   private RepairProgress copy() throws IOException {
-    while (mended.next() <= mended.last()) {
-      long cleaned = trail.state.cleaning().firstEventFrom(mended.next());
+    while (repaired.next() <= repaired.last()) {
+      long cleaned = replayed.state.cleaning().firstEventFrom(repaired.next());
       if (lostCleaned != null) {
         if (lostCleaned.missing() != null) {
           return new RepairProgress.NeedsRecords(lostCleaned.missing());
@@ -236,58 +242,59 @@ final class LogRepairAttempt implements AutoCloseable {
         append(entryOf(lostCleaned.replacement(System.currentTimeMillis())));
         lostCleaned = null;
       } else if (lost != null && !lost.isReplaced()) {
-        LogEvent event = lost.next(trail.highWatermark);
+        LogEvent event = lost.next(replayed.highWatermark);
         if (event == null) {
           return new RepairProgress.NeedsRecords(lost.missing());
         }
         append(entryOf(event));
-      } else if (hasEntry && source.sequenceNr() == mended.next()) {
+      } else if (hasEntry && source.sequenceNr() == repaired.next()) {
         append(source.entry());
         hasEntry = source.search();
-      } else if (cleaned == mended.next()) {
-        lostCleaned = new LostCleanedEvent(trail.state, cleaned);
+      } else if (cleaned == repaired.next()) {
+        lostCleaned = new LostCleanedEvent(replayed.state, cleaned);
       } else {
         long readable = hasEntry ? source.sequenceNr() : Long.MAX_VALUE;
-        long last = Math.min(mended.last(), Math.min(cleaned, readable) - 1);
-        lost = lostEvents(mended.next(), last);
+        long last = Math.min(repaired.last(), Math.min(cleaned, readable) - 1);
+        lost = lostEvents(repaired.next(), last);
         if (lost == null) {
           return new RepairProgress.Impossible(
               "its events %s to %s had unknown or compacted records"
-                  .formatted(mended.next(), last));
+                  .formatted(repaired.next(), last));
         }
       }
     }
-    mended.force();
-    log.replace(mended);
-    LOG.debug("Mended the segment of [{}] that ends at event {}", log.persistenceId, mended.last());
+    repaired.force();
+    log.replace(repaired);
+    LOG.debug(
+        "Mended the segment of [{}] that ends at event {}", log.persistenceId, repaired.last());
     endCopy();
     return new RepairProgress.Advanced();
   }
 
   private void append(StoredEntry entry) throws IOException {
-    mended.append(entry);
-    trail.pass(entry);
+    repaired.append(entry);
+    replayed.pass(entry);
   }
 
   private StoredEntry entryOf(LogEvent event) {
     SnapshotFiles.Content content = LogStateRecovery.contentOf(event);
     return new StoredEntry(
-        mended.next(),
+        repaired.next(),
         System.currentTimeMillis(),
         content.serializerId(),
         content.manifest(),
         "",
-        trail.writer,
+        replayed.writer,
         ByteBuffer.wrap(content.payload()));
   }
 
   /** Null when their batches are unknown. */
   private LostEvents lostEvents(long first, long last) throws IOException {
-    LogState state = trail.state;
+    LogState state = replayed.state;
     long known = state.sequenceNr();
     if (first <= known) {
       long upTo = Math.min(last, known);
-      return LostEvents.within(state, first, upTo, trail.nextOffset, firstBatchIn(upTo, known));
+      return LostEvents.within(state, first, upTo, replayed.nextOffset, firstBatchIn(upTo, known));
     }
     // An older snapshot may need deleted events, until a lost event moves the start.
     return first == known + 1 && state.firstLiveSequenceNr() > base.deleted()
@@ -313,7 +320,7 @@ final class LogRepairAttempt implements AutoCloseable {
         }
         List<RecordBatch> live =
             LostEvents.liveBatches(
-                trail.state, sequenceNr, LogStateRecovery.eventIn(cursor.payload()));
+                replayed.state, sequenceNr, LogStateRecovery.eventIn(cursor.payload()));
         if (sequenceNr > after && !live.isEmpty()) {
           return live.get(0);
         }
@@ -323,7 +330,7 @@ final class LogRepairAttempt implements AutoCloseable {
   }
 
   private void endCopy() throws IOException {
-    done = mended.last();
+    checkedUpTo = repaired.last();
     lost = null;
     lostCleaned = null;
     source = null;
@@ -333,8 +340,8 @@ final class LogRepairAttempt implements AutoCloseable {
   @Override
   public void close() throws IOException {
     files.close();
-    RepairedSegment unfinished = mended;
-    mended = null;
+    RepairedSegment unfinished = repaired;
+    repaired = null;
     if (unfinished != null) {
       unfinished.close();
     }

@@ -16,8 +16,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovers the states of replicated logs without their actors. Akka would push all events after the
- * snapshot into an actor's mailbox as fast as the disk delivers them.
+ * Rebuilds the {@link LogState} of a replica's log by applying the events after its snapshot
+ * directly from the files, one at a time. Akka's own replay has no backpressure, and would fill the
+ * actor's mailbox with events that contain large record batches. The snapshot store therefore hands
+ * the actor a state that is already up to date.
+ *
+ * <p>At shutdown, this class also saves the latest states as snapshots, so that the next start has
+ * nothing to replay.
  */
 public final class LogStateRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(LogStateRecovery.class);

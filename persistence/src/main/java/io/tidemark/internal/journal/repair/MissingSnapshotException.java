@@ -3,7 +3,11 @@ package io.tidemark.internal.journal.repair;
 import io.tidemark.internal.log.LogDamage;
 import java.io.IOException;
 
-/** Events are deleted, and no readable snapshot covers them. */
+/**
+ * Thrown when a persistent actor cannot recover, because some of its events have been deleted or
+ * cannot be replayed, and no readable snapshot covers them. Continuing with the remaining events
+ * would produce a wrong state.
+ */
 public final class MissingSnapshotException extends IOException implements LogDamage {
   private static final long serialVersionUID = 1L;
 

@@ -12,9 +12,10 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 
 /**
- * Keeps damaged logs until other replicas have restored them. If those replicas fail meanwhile,
- * this copy may be the only one that has the records. The same holds for an earlier damaged log of
- * the same persistence ID, so it stays, too.
+ * Moves a replica's damaged log to the folder {@code aside}, so that the replica can start empty
+ * and fetch the partition again. The damaged log is kept until that is done, because it may become
+ * the only copy of some records if the other replicas fail. For the same reason, an earlier damaged
+ * log of the same replica is never overwritten.
  *
  * <p>Snapshots are moved first. A log without snapshots can be recovered or is recognised as
  * damaged, but snapshots without their log could be mistaken for the new log's.
@@ -49,7 +50,7 @@ public final class QuarantineDirectory {
   /** The folders with the segments of the damaged copies. */
   List<Path> journalsOf(String name) throws IOException {
     return DurableFiles.list(folder.resolve(name)).stream()
-        .filter(it -> it.getFileName().toString().startsWith(StorageDirectory.JOURNAL))
+        .filter(path -> path.getFileName().toString().startsWith(StorageDirectory.JOURNAL))
         .toList();
   }
 

@@ -18,7 +18,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Finds the state from which a log is mended, and restores the log's marks and snapshots. */
+/**
+ * Provides the {@link LogState} that tells a {@link LogRepairAttempt} which offsets a damaged log
+ * should contain. It takes the newer of the last state in memory and the newest readable snapshot.
+ *
+ * <p>It also rewrites the log's {@link LogCheckpoint} file and replaces damaged snapshots, neither
+ * of which needs data from another replica.
+ */
 final class RepairBaseState {
 
   private final SegmentLog log;
@@ -43,7 +49,7 @@ final class RepairBaseState {
     this.state = latest;
     this.isSaved = latest.sequenceNr() == 0;
     for (SnapshotFiles.Key key : snapshots.list(log.persistenceId)) {
-      look(key);
+      considerSnapshot(key);
     }
     try {
       log.settle();
@@ -52,11 +58,11 @@ final class RepairBaseState {
       if (!LogDamage.isIn(e)) {
         throw e;
       }
-      assumeMarks();
+      inferCheckpoint();
     }
   }
 
-  private void look(SnapshotFiles.Key key) throws IOException {
+  private void considerSnapshot(SnapshotFiles.Key key) throws IOException {
     try {
       Optional<SnapshotFiles.Content> content = snapshots.load(log.persistenceId, key);
       if (content.isEmpty()) {
@@ -85,24 +91,25 @@ final class RepairBaseState {
           return stateIn(content.get());
         }
       } catch (UnreadableFileException | NoSuchFileException lost) {
-        // An older one knows the same pass, or a pass whose events are still true.
+        // Try an older snapshot. If it refers to an earlier compaction, those batches are valid
+        // too.
       }
     }
     return LogState.EMPTY;
   }
 
   /** Events before the first file count as deleted, as far as the state does not need them. */
-  private void assumeMarks() throws IOException {
-    LogCheckpoint marks;
+  private void inferCheckpoint() throws IOException {
+    LogCheckpoint checkpoint;
     try {
-      marks = LogCheckpoint.read(log.persistenceId, log.folder());
+      checkpoint = LogCheckpoint.read(log.persistenceId, log.folder());
     } catch (DamagedLogException | UnreadableFileException e) {
-      marks = LogCheckpoint.NONE;
+      checkpoint = LogCheckpoint.NONE;
     }
     List<Path> files = DamagedSegment.filesIn(log.folder());
     long first = files.isEmpty() ? Long.MAX_VALUE : SegmentFiles.firstSequenceNrIn(files.get(0));
-    deleted = Math.max(marks.deleted(), Math.min(first, state.firstLiveSequenceNr()) - 1);
-    durable = Math.max(marks.durable(), state.sequenceNr());
+    deleted = Math.max(checkpoint.deleted(), Math.min(first, state.firstLiveSequenceNr()) - 1);
+    durable = Math.max(checkpoint.durable(), state.sequenceNr());
   }
 
   LogState state() {
@@ -138,7 +145,7 @@ final class RepairBaseState {
     snapshots.delete(log.persistenceId, older);
   }
 
-  /** Stores the state, because a mended segment lacks the lost events that had no batches. */
+  /** Stores the state, because a repaired segment lacks the lost events that had no batches. */
   void save() throws IOException {
     if (!isSaved) {
       saveAt(System.currentTimeMillis());

@@ -23,8 +23,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Mends the logs of replicas with batches from other replicas, and supplies batches to those. All
- * methods block on the disk. Thread-safe, but the changes of one log must not overlap.
+ * The broker's entry point for repairing damaged log files, which avoids copying a whole partition
+ * because of one bad sector. On the damaged node, {@link #step} advances the repair and reports
+ * which record batches are missing. On the other replicas' nodes, {@link #supply} reads those
+ * batches. The broker carries them over the network.
+ *
+ * <p>The methods block on the disk. This class is thread-safe, but calls that change the same log
+ * must not overlap.
  */
 public final class ReplicaLogRepairer {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaLogRepairer.class);
@@ -36,7 +41,7 @@ public final class ReplicaLogRepairer {
   private final QuarantineDirectory quarantine;
   private final Function<String, LogState> latest;
   private final BiConsumer<String, LogState> corrections;
-  private final BatchSalvager salvage = new BatchSalvager();
+  private final BatchSalvager salvager = new BatchSalvager();
   private final Map<String, LogRepairAttempt> attempts = new ConcurrentHashMap<>();
 
   /** Each step holds the read lock, so steps of different logs do not wait for each other. */
@@ -63,7 +68,7 @@ public final class ReplicaLogRepairer {
   }
 
   /**
-   * Does the next step in mending a log, or the first one of a new attempt.
+   * Does the next step in repairing a log, or the first one of a new attempt.
    *
    * @param batches for the range that the last step lacked
    * @param isStopped whether no actor uses the log until the attempt ends
@@ -104,7 +109,7 @@ public final class ReplicaLogRepairer {
               log,
               snapshots,
               latest.apply(persistenceId),
-              it -> corrections.accept(persistenceId, it));
+              corrected -> corrections.accept(persistenceId, corrected));
       attempts.put(persistenceId, new LogRepairAttempt(log, base));
     }
     return attempts.get(persistenceId);
@@ -146,14 +151,14 @@ public final class ReplicaLogRepairer {
     Path folder = logs.folder(persistenceId);
     byte[] found =
         range.isCleaned()
-            ? salvage.readCleaned(folder, stateOf(persistenceId), range, maxBytes)
-            : salvage.read(folder, range, maxBytes);
+            ? salvager.readCleaned(folder, stateOf(persistenceId), range, maxBytes)
+            : salvager.read(folder, range, maxBytes);
     for (Path old : quarantine.journalsOf(folder.getFileName().toString())) {
       if (found.length == 0) {
         found =
             range.isCleaned()
-                ? salvage.readCleaned(old, QuarantineDirectory.stateOf(old), range, maxBytes)
-                : salvage.read(old, range, maxBytes);
+                ? salvager.readCleaned(old, QuarantineDirectory.stateOf(old), range, maxBytes)
+                : salvager.read(old, range, maxBytes);
       }
     }
     supplied.add(found.length);

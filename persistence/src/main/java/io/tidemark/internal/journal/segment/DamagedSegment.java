@@ -26,7 +26,7 @@ public final class DamagedSegment extends Segment {
   /** The segment files of a folder, oldest first. */
   public static List<Path> filesIn(Path folder) throws IOException {
     return DurableFiles.list(folder).stream()
-        .filter(it -> SegmentHeader.of(it, ByteBuffer.allocate(0), 0).isPresent())
+        .filter(file -> SegmentHeader.of(file, ByteBuffer.allocate(0), 0).isPresent())
         .toList();
   }
 

@@ -3,11 +3,13 @@ package io.tidemark.internal.journal.segment;
 import java.nio.ByteBuffer;
 
 /**
- * One atomic write: the log contains either all of its entries or none.
+ * The serialized events of one Akka {@code AtomicWrite}, on their way from the journal plugin to a
+ * segment file. After a crash, the log contains either all of them or none.
  *
- * @param bytes the encoded entries before sealing; null when the write was rejected and only uses
- *     its sequence numbers
- * @param boundary how the write is separated from earlier ones
+ * @param bytes the encoded entries without their final checksums; null if serialization failed, so
+ *     that the write only uses up its sequence numbers
+ * @param boundary whether the write starts a new file, so that compaction can delete all earlier
+ *     files
  */
 public record EncodedAtomicWrite(
     String persistenceId,

@@ -5,7 +5,11 @@ import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** Encodes the entries of one atomic write into a buffer that grows as needed. */
+/**
+ * Encodes the events of one atomic write as journal entries ({@link EntryFormat}), in a pooled
+ * buffer that grows as needed. The checksums and other fields that depend on the position in the
+ * log are filled in later, so encoding can run outside the journal's writer thread.
+ */
 public final class EntryEncoder {
   public interface PayloadWriter {
     /**

@@ -5,8 +5,10 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Positions of an entry's fields, relative to the entry; big-endian. Entries begin at multiples of
- * 8. {@code docs/internals/storage-format.md} has the table.
+ * Defines the binary layout and the checksum of a journal entry, which stores one persisted event
+ * in a segment file. The constants are byte positions within the entry. Fields are big-endian, and
+ * entries are aligned to 8 bytes so that a reader can search for the next entry after damage. See
+ * {@code docs/internals/storage-format.md}.
  */
 public final class EntryFormat {
   static final int LENGTH = 0;

@@ -10,8 +10,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A new segment for the entries of a damaged one. It has a new name and salt, so that no index,
- * write-ahead record or reader applies old positions to it.
+ * Writes the replacement for a damaged segment file of the journal, and swaps it in safely. Entries
+ * may move within the file, so it gets a new name and a new checksum salt. That keeps indexes,
+ * write-ahead files and readers from applying old positions to it.
  *
  * <p>The file is {@code .next} while it is written, and {@code .mended} when it is flushed. Only
  * then is the old segment deleted. A crash before that rename leaves the old segment, and recovery

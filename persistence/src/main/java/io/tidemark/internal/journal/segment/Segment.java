@@ -16,10 +16,12 @@ import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 
 /**
- * One segment file. If writes are flushed one by one, their space is zeroed ahead. A flush then
- * need not change the file's size or its block map.
+ * One append-only file of the local journal, which holds consecutive events of one persistence ID.
+ * A log is split into segments so that old events can be removed by deleting whole files.
  *
- * <p>Writes are guarded by the log; any thread may read.
+ * <p>The space for small writes is filled with zeros in advance. That makes an fsync faster,
+ * because it need not update the file's size or allocate blocks. Writers hold the log's lock; any
+ * thread may read.
  */
 public class Segment implements FileRegion.Source {
 

@@ -6,7 +6,10 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** The names of segment files, and the zeros that fill them. */
+/**
+ * Builds and parses the names of the journal's segment and index files, and preallocates file space
+ * by writing zeros, which makes later flushes faster.
+ */
 public final class SegmentFiles {
   public static final String SUFFIX = ".seg";
   static final String INDEX_SUFFIX = ".idx";

@@ -1,7 +1,9 @@
 package io.tidemark.internal.journal.segment;
 
 /**
- * Sizes of segment files.
+ * Decides how large the journal's segment files are, and how much of a file is preallocated with
+ * zeros. Segments start small and grow, so that thousands of small logs take little space while a
+ * large log needs few files.
  *
  * @param initial size of a log's first segment in bytes; each following segment is twice as large
  * @param max size of the largest segment, unless a single write is larger

@@ -3,7 +3,8 @@ package io.tidemark.internal.journal.segment;
 import java.nio.ByteBuffer;
 
 /**
- * One entry as read from the disk.
+ * One persisted event as it was read from a segment file of the journal, still serialized, together
+ * with its Akka Persistence metadata.
  *
  * @param timestamp milliseconds since the epoch at the write
  * @param manifest the serializer's manifest of the payload

@@ -4,7 +4,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * One snapshot as stored on disk.
+ * The serialized content of a persistent actor's snapshot file, as read for the inspection tools.
+ * It can also represent a damaged file, so that the tools can report it and continue.
  *
  * @param sequenceNr of the last event in it
  * @param timestamp milliseconds since the epoch when it was taken

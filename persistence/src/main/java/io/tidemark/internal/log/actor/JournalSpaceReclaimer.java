@@ -13,9 +13,12 @@ import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.BackgroundFailures;
 
 /**
- * Frees disk space of a log's journal. Akka's typed API deletes only events that a snapshot
- * replaces, but a log's records are stored in its events. So this class sends the delete messages
- * of the journal's own protocol.
+ * Deletes the journal events of a {@link PartitionLog} whose records have been removed by retention
+ * or compaction, in order to free disk space.
+ *
+ * <p>Akka's built-in retention deletes all events that a snapshot covers. That would lose data
+ * here, because the records exist only in the events and not in the snapshots. This class therefore
+ * computes a safe sequence number, and sends the deletion to the journal itself.
  *
  * <p>Invariant: it never deletes an event that reads need, or that recovery from the older of the
  * two newest snapshots needs.
@@ -51,7 +54,10 @@ final class JournalSpaceReclaimer {
     return hasMoreDeadThan(older, state);
   }
 
-  /** A cleaning pass frees any amount, because it may have to erase a value in time. */
+  /**
+   * After a compaction pass, even a few bytes are worth freeing, because the maximum compaction lag
+   * may require a value to be erased from disk.
+   */
   private static boolean hasMoreDeadThan(Snapshot snapshot, LogState state) {
     return state.cleaning().pass() > Math.max(0, snapshot.sequenceNr())
         || state.deadBytes() - snapshot.deadBytes() >= state.bytesWorthASnapshot();
@@ -76,12 +82,12 @@ final class JournalSpaceReclaimer {
     persistence
         .journalFor(journal, ConfigFactory.empty())
         .tell(
-            new DeleteMessagesTo(persistenceId, toSequenceNr, answers()),
+            new DeleteMessagesTo(persistenceId, toSequenceNr, spawnReplyHandler()),
             akka.actor.ActorRef.noSender());
   }
 
   /** Only reports a failure; the next deletion also deletes what this one left. */
-  private akka.actor.ActorRef answers() {
+  private akka.actor.ActorRef spawnReplyHandler() {
     return Adapter.toClassic(
         context.spawnAnonymous(
             ActorFailurePolicy.OWNER_DECIDES.supervise(

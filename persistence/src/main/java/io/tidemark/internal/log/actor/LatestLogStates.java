@@ -10,9 +10,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
 /**
- * The latest state of each log, also after its actor has stopped. The storage saves the states as
- * snapshots when it closes, so that the next start has no events to replay. A repair learns from
- * them which records a damaged file had.
+ * An Akka extension that remembers the latest {@link LogState} of each replica on this node, even
+ * after the log's actor has stopped. At shutdown, the states are saved as snapshots so that the
+ * next start has no events to replay. A repair uses them to find out which records a damaged file
+ * contained.
  */
 public final class LatestLogStates implements Extension {
   private static final class Id extends AbstractExtensionId<LatestLogStates> {

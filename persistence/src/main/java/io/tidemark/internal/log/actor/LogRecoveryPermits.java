@@ -15,12 +15,15 @@ import akka.persistence.RecoveryPermitter$;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 
 /**
- * A second queue for permits to recover, which only logs use. Akka has one queue for all persistent
- * actors. Entities that wait for the replicated journal fill it, so that journal's own logs could
- * never start.
+ * Lets the actors of replicas' logs recover even when Akka's limit on concurrent recoveries has
+ * been reached. Entities that recover from Tidemark's replicated journal can take all of Akka's
+ * permits while they wait for that journal's partitions. If the partitions' logs needed the same
+ * permits, startup would deadlock.
  *
- * <p>A log waits in both queues, uses the first permit, and returns one to each. A queue that gets
- * a permit back early lets the next actor in, and is even again when it reaches the log's place.
+ * <p>This extension runs a second {@code RecoveryPermitter} just for logs. A log requests a permit
+ * from both, starts with whichever arrives first, and returns one to each afterwards. A permitter
+ * that gets a permit back before granting it admits one extra actor, and its count is corrected
+ * when it reaches the log's request.
  */
 final class LogRecoveryPermits implements Extension {
   private static final int PERMITS = 50;

@@ -34,8 +34,9 @@ import java.time.Duration;
  * sends, and reports the results. The owner makes all decisions and sends only one write at a time,
  * so this actor rarely stashes commands.
  *
- * <p>When the log's start has moved, this actor deletes events up to the older of two snapshots. So
- * recovery never needs a deleted event, even if the newest snapshot is damaged.
+ * <p>When retention or compaction has removed records, this actor deletes their events, but never
+ * beyond its second newest snapshot. Recovery therefore never needs a deleted event, even if the
+ * newest snapshot is damaged.
  *
  * <p>If a write fails, its result is unknown and this actor stops. The owner watches it.
  */
@@ -83,16 +84,16 @@ public final class PartitionLog
           .withMaxRestarts(0)
           .withLoggingEnabled(false);
 
-  private static final Duration AGAIN = Duration.ofSeconds(1);
+  private static final Duration SNAPSHOT_RETRY_DELAY = Duration.ofSeconds(1);
 
   private final ActorContext<Command> context;
   private final String journal;
   private final String snapshotStore;
   private final ActorRef<Notice> owner;
-  private final JournalSpaceReclaimer space;
+  private final JournalSpaceReclaimer spaceReclaimer;
   private final LatestLogStates latest;
   private boolean secondSnapshotDue;
-  private boolean savingAgain;
+  private boolean isRetryingSnapshot;
 
   private PartitionLog(
       ActorContext<Command> context,
@@ -106,7 +107,7 @@ public final class PartitionLog
     this.snapshotStore = snapshotStore;
     this.owner = owner;
     this.latest = LatestLogStates.get(context.getSystem());
-    this.space = new JournalSpaceReclaimer(context, id.id(), journal);
+    this.spaceReclaimer = new JournalSpaceReclaimer(context, id.id(), journal);
   }
 
   /**
@@ -161,12 +162,12 @@ public final class PartitionLog
             (state, command) ->
                 Effect()
                     .persist(command.event().at(System.currentTimeMillis()))
-                    .thenRun((LogState written) -> reached(written))
+                    .thenRun((LogState written) -> publishState(written))
                     .thenRun((LogState written) -> owner.tell(new Persisted(written))))
         .onCommand(
             TakeSecondSnapshot.class,
             (state, command) -> {
-              secondSnapshotDue = space.awaitsSecond(state);
+              secondSnapshotDue = spaceReclaimer.awaitsSecond(state);
               return secondSnapshotDue
                   ? Effect().persist(new HighWatermarkCheckpointed(state.highWatermark()))
                   : Effect().none();
@@ -195,7 +196,7 @@ public final class PartitionLog
             SnapshotCompleted.class,
             (state, signal) -> snapshotTaken(signal.metadata().sequenceNr(), state))
         .onSignal(SnapshotFailed.class, this::snapshotFailed)
-        .onSignal(PostStop.instance(), this::reached)
+        .onSignal(PostStop.instance(), this::publishState)
         .build();
   }
 
@@ -207,7 +208,7 @@ public final class PartitionLog
           "log of [%s] has only %s of %s events, because deleted events were needed to recover; the broker repairs it from the other replicas"
               .formatted(persistenceId().id(), state.sequenceNr(), last));
     }
-    reached(state);
+    publishState(state);
     owner.tell(new Recovered(state));
     if (state.cleaning().pass() > 0) {
       // The process may have ended before it deleted the events that the last pass replaced.
@@ -215,7 +216,7 @@ public final class PartitionLog
     }
   }
 
-  private void reached(LogState state) {
+  private void publishState(LogState state) {
     latest.reached(persistenceId().id(), state);
   }
 
@@ -228,15 +229,15 @@ public final class PartitionLog
   }
 
   private void snapshotFailed(LogState state, SnapshotFailed signal) {
-    if (!savingAgain) {
-      savingAgain = true;
+    if (!isRetryingSnapshot) {
+      isRetryingSnapshot = true;
       context
           .getLog()
           .warn(
               "cannot store a snapshot of [{}], so its deleted records still use disk space; retrying every second: {}",
               persistenceId().id(),
               signal.failure().toString());
-      context.scheduleOnce(AGAIN, context.getSelf(), new RetrySnapshot());
+      context.scheduleOnce(SNAPSHOT_RETRY_DELAY, context.getSelf(), new RetrySnapshot());
     }
   }
 
@@ -249,16 +250,16 @@ public final class PartitionLog
   private void snapshotRetried(LogState state, Throwable failure) {
     if (failure != null) {
       BackgroundFailures.get(context.getSystem()).reportBriefly("Storing snapshots", failure);
-      context.scheduleOnce(AGAIN, context.getSelf(), new RetrySnapshot());
+      context.scheduleOnce(SNAPSHOT_RETRY_DELAY, context.getSelf(), new RetrySnapshot());
     } else {
-      savingAgain = false;
+      isRetryingSnapshot = false;
       snapshotTaken(state.sequenceNr(), state);
     }
   }
 
   private void snapshotTaken(long sequenceNr, LogState state) {
-    space.snapshotTaken(sequenceNr, state);
-    if (space.awaitsSecond(state)) {
+    spaceReclaimer.snapshotTaken(sequenceNr, state);
+    if (spaceReclaimer.awaitsSecond(state)) {
       context.getSelf().tell(new TakeSecondSnapshot());
     }
   }
@@ -285,7 +286,7 @@ public final class PartitionLog
         || event instanceof LogEvent.RemotePartInstalled
         || event instanceof SnapshotTaken
         || event instanceof SnapshotInstalled) {
-      return space.isWorthFreeing(state);
+      return spaceReclaimer.isWorthFreeing(state);
     }
     boolean second = secondSnapshotDue && event instanceof HighWatermarkCheckpointed;
     secondSnapshotDue &= !second;

@@ -13,11 +13,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Retries a snapshot after Akka has failed to store it. Akka itself retries only with the next
- * event, and a full disk cannot store an event for each attempt.
+ * Sends a {@link PartitionLog}'s state directly to the snapshot store after a snapshot has failed.
+ * Akka takes snapshots only after persisting an event, but a full disk has no room for an event per
+ * attempt, and no space can be freed until a snapshot succeeds.
  */
 final class SnapshotRetry {
-  private static final Duration ANSWER = Duration.ofMinutes(10);
+  private static final Duration REPLY_TIMEOUT = Duration.ofMinutes(10);
 
   private SnapshotRetry() {}
 
@@ -29,7 +30,7 @@ final class SnapshotRetry {
             Persistence.get(system.classicSystem())
                 .snapshotStoreFor(snapshotStore, ConfigFactory.empty()),
             new SaveSnapshot(metadata, state),
-            ANSWER)
+            REPLY_TIMEOUT)
         .thenCompose(
             answer ->
                 answer instanceof SaveSnapshotFailure failure

@@ -2,7 +2,11 @@ package io.tidemark.internal.log.compaction;
 
 import io.tidemark.internal.log.LogEvent;
 
-/** The result of one step of a {@code LogCleaner}. */
+/**
+ * The result of one step of log compaction ({@code LogCleaner}), which tells the replica what to do
+ * next: run another step, decide whether rewriting the log would free enough space, or persist the
+ * next compacted batches.
+ */
 public sealed interface CleanerProgress {
   /** The step has only read. */
   record Reading() implements CleanerProgress {}
@@ -11,8 +15,8 @@ public sealed interface CleanerProgress {
    * The mark phase is complete. Further steps sweep. Sizes are those of uncompressed records.
    *
    * @param firstDirty records from this offset on have replaced nothing in this pass
-   * @param youngTimestamp that record's timestamp if it is too young; otherwise {@link
-   *     Long#MIN_VALUE}
+   * @param youngTimestamp that record's timestamp if it is younger than the minimum compaction lag;
+   *     otherwise {@link Long#MIN_VALUE}
    * @param partial whether the memory for marks was used up, so that another pass must follow
    */
   record Marked(long firstDirty, long youngTimestamp, boolean partial, Bytes bytes)

@@ -1,10 +1,13 @@
 package io.tidemark.internal.log.compaction;
 
 /**
- * The sizes with which a pass works, in bytes. Simulations use tiny ones.
+ * The memory limits and I/O sizes of one log compaction pass, in bytes. They bound the heap that
+ * compaction uses and how long it can delay producers. Simulations use tiny values to reach these
+ * limits with few records.
  *
  * @param map memory for keys. If they do not fit, the pass reads the log several times
- * @param marks memory for one bit for each record. If it is used up, the next pass continues
+ * @param marks memory for the bit set of superseded records. If it is used up, the next pass
+ *     continues
  * @param read size of one read, which is one step of the pass. From 512 KiB on, each buffer can
  *     start a cycle of the G1 collector
  * @param event size of one write; producers may wait for it

@@ -8,14 +8,17 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The part of a log that one pass cleans.
+ * The fixed inputs of one compaction pass over a replica's log: the state of the log when the pass
+ * began, the offsets to compact, and the records that must be kept. The log keeps growing during a
+ * pass, so all steps work from this plan to reach consistent decisions.
  *
  * @param end the pass rewrites the offsets below it; not above the last stable offset
- * @param highWatermark the one that makes these offsets stable
+ * @param highWatermark an offset below which all records are committed, including the markers of
+ *     all transactions before {@code end}
  * @param retained the records that must stay
- * @param salt secret, and new for each pass
+ * @param salt a new secret for hashing keys, so that producers cannot craft collisions
  * @param lags whether the log has committed records above {@code highWatermark}, because the pass
- *     waits for uploads
+ *     must leave records alone until they have been uploaded to the backup store
  */
 public record CompactionPassPlan(
     LogState log, long end, long highWatermark, Retained retained, UUID salt, boolean lags) {
@@ -46,7 +49,7 @@ public record CompactionPassPlan(
                 .aborted()
                 .overlapping(batch.baseOffset(), batch.nextOffset())
                 .stream()
-                .anyMatch(it -> it.producerId() == batch.producerId());
+                .anyMatch(aborted -> aborted.producerId() == batch.producerId());
   }
 
   boolean isExpired(RecordReader record) {
@@ -65,9 +68,9 @@ public record CompactionPassPlan(
     log.producers()
         .asMap()
         .values()
-        .forEach(all -> all.forEach(it -> offsets.add(it.baseOffset())));
-    log.transactions().markers().values().forEach(it -> offsets.add(it.offset()));
-    log.transactions().recent().forEach(it -> offsets.add(it.previous().offset()));
+        .forEach(all -> all.forEach(batch -> offsets.add(batch.baseOffset())));
+    log.transactions().markers().values().forEach(marker -> offsets.add(marker.offset()));
+    log.transactions().recent().forEach(ended -> offsets.add(ended.previous().offset()));
     return offsets;
   }
 }

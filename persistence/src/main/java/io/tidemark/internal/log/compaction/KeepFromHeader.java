@@ -6,8 +6,10 @@ import io.tidemark.internal.record.RecordReader;
 import java.nio.ByteBuffer;
 
 /**
- * The header with which a record replaces only some of the older records of its key: those below an
- * offset. A key can so hold a history, such as the events of an entity after its last deletion.
+ * A record header that tells log compaction to keep the earlier records of the same key from a
+ * given offset on. Normally only the latest record of a key survives. With this header, a key can
+ * hold a history, such as an entity's events. For example, a record with the value 40 in this
+ * header supersedes only its key's records below offset 40.
  *
  * <p>A record with this header is never a tombstone, even without a value.
  */
@@ -16,7 +18,8 @@ public final class KeepFromHeader {
 
   /**
    * In an internal topic, a record with a value and this header replaces nothing. Each event has
-   * it, so its name is short, and its value is the event's link. In other topics it has no meaning.
+   * it, so its name is short, and its value is the event's {@code StreamLinkHeader}. In other
+   * topics it has no meaning.
    */
   public static final String KEEP_ALL = "+";
 

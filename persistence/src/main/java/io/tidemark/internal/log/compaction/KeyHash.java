@@ -4,9 +4,12 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
- * SipHash-2-4 with 128 bits of output (Aumasson and Bernstein, 2012). Without the secret salt,
- * nobody can choose two keys with the same hash. It allocates nothing, because a pass hashes every
- * record twice.
+ * Hashes record keys to 128 bits with SipHash-2-4 (Aumasson and Bernstein, 2012), so that
+ * compaction and indexes can store hashes instead of keys. A collision would make one key overwrite
+ * another, so a secret salt keeps producers from crafting one.
+ *
+ * <p>To avoid an allocation per record, the result is kept in this object, which is therefore not
+ * thread-safe.
  */
 public final class KeyHash {
   private final UUID salt;

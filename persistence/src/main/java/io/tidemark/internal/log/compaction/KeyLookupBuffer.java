@@ -6,13 +6,14 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Records that wait for their look-up in the {@link KeyOffsetMap}. The map is larger than the
- * processor's caches, and the processor waits for several of its slots nearly as long as for one.
+ * Collects up to 32 record keys during log compaction, so that their lookups in the {@link
+ * KeyOffsetMap} happen together. The map is larger than the CPU's caches, so most lookups miss
+ * them. Prefetching the slots of several keys lets these memory accesses overlap.
  */
 final class KeyLookupBuffer {
   private static final int CAPACITY = 32;
 
-  /** Is used again for later records. */
+  /** A record's key hash and position. Instances are reused to avoid allocations. */
   static final class Entry {
     long first;
     long second;

@@ -3,8 +3,10 @@ package io.tidemark.internal.log.compaction;
 import java.util.Arrays;
 
 /**
- * For each key, the offset below which its records are replaced. A key is the two halves of its
- * {@link KeyHash}. It grows up to a fixed size, because many records often have few keys.
+ * The hash table in which log compaction notes, for each key, the offset below which the key's
+ * records are superseded. It stores a 128-bit {@link KeyHash} instead of the key, so a slot takes
+ * 24 bytes. The table starts small, because even a large log may have few keys, and grows up to a
+ * fixed memory limit.
  */
 final class KeyOffsetMap {
   /** Two for the hash of the key, and one for the offset. An offset of 0 marks a free slot. */

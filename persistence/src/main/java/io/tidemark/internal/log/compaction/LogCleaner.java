@@ -1,8 +1,13 @@
 package io.tidemark.internal.log.compaction;
 
 /**
- * One pass over a log, in short steps: first {@link MarkPhase}, then {@link SweepPhase}. The caller
- * decides between them whether the sweep is worth its writes, and may drop the pass after any step.
+ * Runs one compaction pass over a replica's log. {@link MarkPhase} first finds the records that
+ * later ones with the same key supersede, and {@link SweepPhase} then produces new batches without
+ * them.
+ *
+ * <p>The work is divided into short steps, so that the replica can pace it or abandon it at any
+ * point. In particular, the replica can skip the second phase if too little would be removed to
+ * justify rewriting the log.
  *
  * <p>Steps may run on any thread, but only one at a time.
  */

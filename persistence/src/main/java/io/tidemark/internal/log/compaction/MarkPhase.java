@@ -10,8 +10,12 @@ import java.util.Set;
 import java.util.function.LongPredicate;
 
 /**
- * The first phase of a pass: it finds the replaced records, and writes nothing. Each round fills
- * the map with the keys of new records, and then marks the older records of these keys.
+ * The first, read-only phase of log compaction, which finds the records that a later record with
+ * the same key supersedes, and measures how much space removing them would free.
+ *
+ * <p>It fills a {@link KeyOffsetMap} with the keys written since the last compaction, and then
+ * scans the log from the start, noting superseded records in {@link ReplacedRecords}. If the keys
+ * do not fit into the map, it repeats both steps for the remaining keys.
  */
 final class MarkPhase {
   private final CompactionPassPlan plan;
@@ -21,9 +25,12 @@ final class MarkPhase {
   private final KeyOffsetMap keys;
 
   /** Empty between steps. */
-  private final KeyLookupBuffer waiting;
+  private final KeyLookupBuffer pendingLookups;
 
-  /** By producer, for a pass that lags. The log may only remember later ones. */
+  /**
+   * The offset of each producer's last batch within the pass. It is needed when the pass stops
+   * short of the high watermark, because the log's state may remember only later batches.
+   */
   private final Map<Long, Long> lastBatches = new HashMap<>();
 
   private final Map<Long, Long> lastMarkers = new HashMap<>();
@@ -39,11 +46,14 @@ final class MarkPhase {
   private boolean partial;
   private long youngTimestamp = Long.MIN_VALUE;
 
-  /** From the first young record on, only those without a lag fill the map; −1 before it. */
+  /**
+   * The offset of the first record within the minimum compaction lag, or −1. From there on, only
+   * records with {@link KeepFromHeader#NO_LAG} supersede others.
+   */
   private long firstYoung = -1;
 
   /** Counted again in each round; only the last round reads all records. */
-  private long number;
+  private long recordIndex;
 
   private long allBytes;
   private long deadBytes;
@@ -56,7 +66,7 @@ final class MarkPhase {
     this.replaced = replaced;
     this.remembered = plan.rememberedBatches();
     this.keys = new KeyOffsetMap(sizes.map(), plan.end() - plan.firstDirty());
-    this.waiting = new KeyLookupBuffer(plan.salt());
+    this.pendingLookups = new KeyLookupBuffer(plan.salt());
     beginFilling(plan.firstDirty());
   }
 
@@ -119,7 +129,7 @@ final class MarkPhase {
       }
       boolean replaces = record.hasKey() && (firstYoung < 0 || KeepFromHeader.hasNoLag(record));
       long below = replaces ? KeepFromHeader.of(record, plan.retained().isInternal()) : 0;
-      if (below > 0 && waiting.add(record, -1, below) && !fillWaiting()) {
+      if (below > 0 && pendingLookups.add(record, -1, below) && !fillWaiting()) {
         return false;
       }
     }
@@ -128,7 +138,7 @@ final class MarkPhase {
 
   /** Returns false if the map is full, which ends the filling. */
   private boolean fillWaiting() {
-    for (KeyLookupBuffer.Entry record : waiting.take(keys)) {
+    for (KeyLookupBuffer.Entry record : pendingLookups.take(keys)) {
       // A young record that finds no room waits for a later pass.
       if (!keys.raise(record.first, record.second, record.replacesBelow) && firstYoung < 0) {
         beginMarking(record.offset, false);
@@ -143,7 +153,7 @@ final class MarkPhase {
     roundEnd = firstYoung < 0 ? end : firstYoung;
     lastRound = last;
     scan = new OffsetRangeScanner(plan.log().startOffset(), last ? plan.end() : end, sizes.read());
-    number = 0;
+    recordIndex = 0;
     allBytes = 0;
     deadBytes = 0;
     tombstoneBytes = 0;
@@ -170,26 +180,26 @@ final class MarkPhase {
     }
     boolean hidden = plan.isHidden(batch);
     boolean keptMarker = batch.isControl() && remembered.contains(batch.baseOffset());
-    for (RecordReader record = batch.reader(); record.next(); number++) {
+    for (RecordReader record = batch.reader(); record.next(); recordIndex++) {
       int bytes = record.bodyBytes();
       allBytes += bytes;
       if (hidden) {
         deadBytes += keptMarker ? 0 : bytes;
       } else if (record.offset() >= roundEnd) {
         dirtyBytes += bytes;
-        if (firstYoung >= 0 && record.hasKey() && waiting.add(record, number, 0)) {
+        if (firstYoung >= 0 && record.hasKey() && pendingLookups.add(record, recordIndex, 0)) {
           markWaiting();
         }
-      } else if (replaced.contains(number) || plan.isExpired(record)) {
+      } else if (replaced.contains(recordIndex) || plan.isExpired(record)) {
         deadBytes += bytes;
-      } else if (record.hasKey() && waiting.add(record, number, 0)) {
+      } else if (record.hasKey() && pendingLookups.add(record, recordIndex, 0)) {
         markWaiting();
       }
     }
   }
 
   private void markWaiting() {
-    for (KeyLookupBuffer.Entry record : waiting.take(keys)) {
+    for (KeyLookupBuffer.Entry record : pendingLookups.take(keys)) {
       boolean isReplaced = record.offset < keys.get(record.first, record.second);
       if (isReplaced && replaced.add(record.number)) {
         deadBytes += record.bytes;

@@ -5,7 +5,9 @@ import io.tidemark.internal.record.RecordBatches;
 import java.util.List;
 
 /**
- * Reads a range of offsets in steps. It fails at a gap, because a pass would make that permanent.
+ * Reads a range of a log's offsets for compaction, a limited number of bytes at a time. It throws
+ * if a batch is missing, because compaction would otherwise rewrite the log without those records
+ * and make their loss permanent.
  */
 final class OffsetRangeScanner {
   private final long until;

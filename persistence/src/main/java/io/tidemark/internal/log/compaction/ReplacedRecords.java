@@ -5,8 +5,9 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * One bit for each record of a pass, in the order of the log. Only pages with a set bit take
- * memory.
+ * A bit set in which log compaction notes the superseded records, so that its second phase can drop
+ * them without keeping the keys in memory. Bit n stands for the n-th record that the compaction
+ * pass reads. Memory is allocated in pages as bits are set, up to a fixed limit.
  */
 final class ReplacedRecords {
   private static final int PAGES = 4_096;

@@ -10,7 +10,14 @@ import io.tidemark.internal.record.RecordReader;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 
-/** The second phase of a pass: it turns the records that survive into events. */
+/**
+ * The second phase of log compaction, which copies the surviving records into new batches. It drops
+ * the records that {@link MarkPhase} found to be superseded, expired tombstones and aborted
+ * records, but keeps the batch headers needed to recognize producers' retries.
+ *
+ * <p>The batches are returned as {@code BatchesCleaned} events for the replica to persist. The log
+ * switches to them only with the last event, so an interrupted sweep loses nothing.
+ */
 final class SweepPhase {
   private final CompactionPassPlan plan;
   private final int eventBytes;
@@ -21,7 +28,7 @@ final class SweepPhase {
   private final BatchRewriter out;
 
   /** The place of the current batch's next record in {@code replaced}. */
-  private long number;
+  private long recordIndex;
 
   private long tombstonesRemovedBelow;
   private boolean keptTombstone;
@@ -62,7 +69,7 @@ final class SweepPhase {
       throw new IllegalStateException(
           "the pass ends at offset %s, inside a batch".formatted(plan.end()));
     }
-    long first = number;
+    long first = recordIndex;
     Predicate<RecordReader> survives = plan.isHidden(batch) ? record -> false : this::survives;
     if (!batch.hasProducerId() || !keepsProducer.test(batch.baseOffset())) {
       out.merge(batch, survives);
@@ -71,11 +78,11 @@ final class SweepPhase {
     } else {
       out.keepHeader(batch, survives);
     }
-    number = first + batch.recordCount();
+    recordIndex = first + batch.recordCount();
   }
 
   private boolean survives(RecordReader record) {
-    if (replaced.contains(number++) || record.offset() < plan.log().startOffset()) {
+    if (replaced.contains(recordIndex++) || record.offset() < plan.log().startOffset()) {
       return false;
     }
     if (plan.isExpired(record)) {
@@ -87,7 +94,8 @@ final class SweepPhase {
   }
 
   /**
-   * Tombstones that already wait keep their time. Later ones begin to wait when those have expired.
+   * Only one group of tombstones has a running retention period. Later tombstones start theirs when
+   * that group has expired, so that frequent passes cannot postpone expiry forever.
    */
   private CleanedRange result(long wallClockMs) {
     Tombstones expiring = plan.log().cleaning().range().expiring();

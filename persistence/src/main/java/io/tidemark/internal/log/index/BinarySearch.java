@@ -3,7 +3,10 @@ package io.tidemark.internal.log.index;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Binary search. */
+/**
+ * Finds the first element of a sorted list that satisfies a condition, in cases where there is no
+ * key to pass to {@code Collections.binarySearch}.
+ */
 public final class BinarySearch {
   private BinarySearch() {}
 

@@ -4,7 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The first offset of each leader epoch in a log: the leader epoch checkpoint (KIP-101, KIP-279).
+ * Maps each leader epoch in a replica's log to its first offset, like Kafka's {@code
+ * leader-epoch-checkpoint} file (KIP-101, KIP-279). After a failover, followers and the new leader
+ * compare these offsets to find where their logs diverge, and thus where to truncate.
  *
  * <p>Immutable. Invariant: entries are strictly increasing in both epoch and start offset.
  */

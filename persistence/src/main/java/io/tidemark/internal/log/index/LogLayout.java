@@ -1,11 +1,17 @@
 package io.tidemark.internal.log.index;
 
 /**
- * Position, size and age of a log's batches in the journal. Immutable.
+ * Locates a replica's record batches in the journal, which is addressed by event sequence numbers
+ * and knows nothing of offsets. It is immutable.
  *
- * @param endPosition total size of live batches from the log's first one ever to its end. After a
- *     truncation, it may still count some truncated batches of the last span
- * @param maxTimestamp age of the records after the index's last point
+ * <p>The log is divided into <em>spans</em>, runs of consecutive batches of typically 1 to 64 MiB.
+ * For each span, the {@link OffsetIndex} has the first offset, the first event, the size and the
+ * newest timestamp. Reads use that to find where to start, and retention deletes whole spans, much
+ * as Kafka deletes segments.
+ *
+ * @param endPosition total size of all batches that were ever appended and not truncated from the
+ *     end. After a truncation, it may still count some truncated batches of the last span
+ * @param maxTimestamp the newest timestamp in the last span
  */
 public record LogLayout(
     OffsetIndex index, TruncationHistory truncations, long endPosition, MaxTimestamp maxTimestamp) {

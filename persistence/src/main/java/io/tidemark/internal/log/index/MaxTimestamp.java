@@ -4,7 +4,9 @@ import io.tidemark.internal.record.RecordBatch;
 import java.util.List;
 
 /**
- * The age of the newest record in a group, in ms since the epoch.
+ * The newest timestamp in a range of a log's records, in milliseconds since the epoch. It has two
+ * variants, because searches must use the producers' timestamps, while retention must not trust a
+ * producer's clock.
  *
  * @param timestamp the latest timestamp from a producer; searches by time use it
  * @param agesFrom the time from which retention counts the age of the last record. It is the

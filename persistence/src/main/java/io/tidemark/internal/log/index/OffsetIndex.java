@@ -4,11 +4,14 @@ import org.pcollections.PVector;
 import org.pcollections.TreePVector;
 
 /**
- * A sparse index that divides a log into spans. For each span it has the place in the journal, the
- * number of bytes before it, and the age of its records.
+ * A sparse index from a log's offsets and timestamps to the journal events that contain the
+ * records. It has one {@link Point} for each <em>span</em>, a run of consecutive batches, which
+ * keeps it small enough to stay in memory and be part of every snapshot.
  *
- * <p>Immutable; an index with an added span shares the other spans. Invariant: points strictly
- * increase in offset and in sequence number, and never decrease in position.
+ * <p>The index is immutable, and a changed copy shares most of its structure with the original.
+ *
+ * <p>Invariant: points strictly increase in offset and in sequence number, and never decrease in
+ * byte position.
  */
 public final class OffsetIndex {
   /** Size of one encoded span. Spans are the largest part of a large log's snapshot. */

@@ -4,11 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Records where a log was truncated. The journal only grows, so truncated events stay in it as dead
- * entries.
+ * Remembers where a replica's log was truncated, so that reads can skip the discarded batches. The
+ * journal is append-only, so those batches stay in its files, followed by new batches with the same
+ * offsets. This class is immutable.
  *
- * <p>Immutable. Invariant: cuts strictly increase in offset and in sequence number. So the first
- * cut after an event is the lowest one that affects it.
+ * <p>Invariant: truncations strictly increase in offset and in journal sequence number. The first
+ * truncation after an event is therefore the lowest one that affects it.
  */
 public final class TruncationHistory {
 
@@ -29,14 +30,14 @@ public final class TruncationHistory {
 
   TruncationHistory add(long offset, long firstLiveSequenceNr) {
     List<Truncation> kept = new ArrayList<>(cuts);
-    kept.removeIf(cut -> cut.offset() >= offset);
+    kept.removeIf(truncation -> truncation.offset() >= offset);
     kept.add(new Truncation(offset, firstLiveSequenceNr));
     return new TruncationHistory(kept);
   }
 
   /**
-   * Removes cuts at or below the log's start, because they only affect events that are no longer
-   * served.
+   * Removes truncations at or below the log's start, because they only affect events that are no
+   * longer served.
    */
   TruncationHistory truncateFromStart(long startOffset) {
     if (cuts.isEmpty() || cuts.get(0).offset() > startOffset) {
@@ -56,7 +57,8 @@ public final class TruncationHistory {
    * part of the log.
    */
   public boolean isLive(long baseOffset, long sequenceNr) {
-    int behind = BinarySearch.first(cuts, cut -> cut.firstLiveSequenceNr() > sequenceNr);
+    int behind =
+        BinarySearch.first(cuts, truncation -> truncation.firstLiveSequenceNr() > sequenceNr);
     return behind == cuts.size() || baseOffset < cuts.get(behind).offset();
   }
 

@@ -10,11 +10,12 @@ import org.pcollections.PVector;
 import org.pcollections.TreePVector;
 
 /**
- * The aborted transactions of a log, in the order of their markers. It follows from the log alone,
- * so all replicas agree on it (KIP-98). Immutable.
+ * Lists the aborted transactions of a log, so that {@code read_committed} consumers and compaction
+ * can skip their records (KIP-98). It is derived from the log's abort markers and sorted by their
+ * offsets, so all replicas agree on it.
  *
- * <p>It is in the heap as long as the markers are in the log. So its entries are packed, which
- * takes about 5 bytes for each.
+ * <p>The index is immutable. An entry stays on the heap for as long as its marker is in the log, so
+ * entries are delta-encoded, which takes about 5 bytes each.
  */
 public final class AbortedTransactionIndex {
 

@@ -7,11 +7,14 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The producers of batches that a replica never had, because it began after a deletion or a
- * compaction.
+ * The IDs of idempotent producers that wrote to a partition, but whose batches this replica never
+ * saw, because it began fetching after retention or compaction had removed them. The leader
+ * supplies the IDs. If this replica becomes leader, they let it distinguish a producer that is new
+ * to the partition from one whose sequence numbers it does not know.
  *
- * @param areKnown false if any producer may be among them
- * @param ids ascending
+ * @param areKnown false if the set is unknown or too large, so that any producer may have written
+ *     before
+ * @param ids the producer IDs in ascending order
  */
 public record EarlierProducers(boolean areKnown, List<Long> ids) {
   static final int MAX_IDS = 10_100;

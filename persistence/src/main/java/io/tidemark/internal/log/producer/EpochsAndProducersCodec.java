@@ -9,11 +9,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Encodes a log's epochs and producers, for its snapshot and for the event of a remote part. */
+/**
+ * Encodes a log's leader epochs and the state of its idempotent producers. The format is shared by
+ * snapshots of the log's state and by the {@code RemotePartInstalled} event, with which a replica
+ * takes over records that are in the object store.
+ */
 public final class EpochsAndProducersCodec {
   private EpochsAndProducersCodec() {}
 
-  /** With the transactions. */
+  /** The encoded size, including the transactions that {@link LogTransactionsCodec} writes. */
   public static int sizeOf(LeaderEpochs epochs, ProducerStates producers) {
     int bytes = 4 + epochs.entries().size() * 12 + 4;
     for (List<Batch> batches : producers.asMap().values()) {
@@ -22,7 +26,7 @@ public final class EpochsAndProducersCodec {
     return bytes + LogTransactionsCodec.sizeOf(producers.transactions());
   }
 
-  /** Without the transactions. */
+  /** Writes the epochs and producers. The caller writes the transactions separately. */
   public static void put(ByteBuffer out, LeaderEpochs epochs, ProducerStates producers) {
     out.putInt(epochs.entries().size());
     epochs.entries().forEach(e -> out.putInt(e.epoch()).putLong(e.startOffset()));

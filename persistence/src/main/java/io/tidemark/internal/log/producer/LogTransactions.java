@@ -11,9 +11,14 @@ import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
 /**
- * The open and the ended transactions of one log. Immutable.
+ * Tracks the open, committed and aborted transactions in one replica's log (KIP-98). It determines
+ * the last stable offset for {@code read_committed} consumers, and keeps the epochs of each
+ * producer's last commit or abort marker for fencing.
  *
- * @param open by producer ID
+ * <p>A marker above the high watermark can still be truncated after a failover, so the state before
+ * each such marker is kept in order to undo it. This record is immutable.
+ *
+ * @param open the open transactions by producer ID
  * @param markers the last marker of each producer
  * @param recent markers that may not be committed yet, oldest first. Their transactions still hold
  *     back readers, and a truncation opens them again

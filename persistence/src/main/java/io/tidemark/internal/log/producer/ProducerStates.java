@@ -12,8 +12,9 @@ import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
 /**
- * The latest batches of idempotent producers. They are rebuilt from the log, so that a leader
- * recognises retries after any fail-over (KIP-98).
+ * Remembers the sequence numbers and offsets of each idempotent producer's latest batches in a
+ * partition, so that the leader can detect duplicates and gaps (KIP-98). Every replica derives this
+ * state from its log, so a retry is still recognized after a failover.
  *
  * <p>Immutable. Keeps all batches at or above the high watermark, because a truncation may remove
  * later ones. Below the high watermark, keeps the last {@link #REMEMBERED} batches per producer.
@@ -30,7 +31,7 @@ public final class ProducerStates {
    */
   static final int MAX_PRODUCERS = EarlierProducers.MAX_IDS;
 
-  /** The longest delivery time-out, and Kafka's {@code producer.id.expiration.ms}. */
+  /** The longest delivery timeout, and Kafka's {@code producer.id.expiration.ms}. */
   private static final int SILENT_HOURS = 24;
 
   /** One batch of a producer. Sequences wrap at 2³¹−1. */
@@ -249,7 +250,7 @@ public final class ProducerStates {
         kept,
         transactions.truncateFromEnd(endOffset),
         earlier,
-        hours.stream().map(it -> Math.min(it, endOffset)).toList());
+        hours.stream().map(highWatermark -> Math.min(highWatermark, endOffset)).toList());
   }
 
   public ProducerStates truncateFromStart(long startOffset) {

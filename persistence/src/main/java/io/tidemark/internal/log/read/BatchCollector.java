@@ -10,13 +10,21 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Chooses the batches for one answer from a log's events. */
+/**
+ * Collects the record batches for one read of {@link BatchReader} while the log's journal events
+ * are visited. The events also contain truncated batches and batches that compaction has replaced.
+ * This class leaves those out, and stops at the requested offset or size limit, or before a gap.
+ *
+ * <p>{@link Bytes} copies the batches into a buffer, while {@link Regions} only notes their file
+ * positions for a zero-copy transfer.
+ */
 abstract class BatchCollector implements JournalEntrySource.Visitor {
   /** Events and answers of this size suggest a busy log, where more of the same follows. */
   private static final int LARGE = 32 << 10;
 
   /**
-   * Bounds the search for a record, because thousands of producers can each leave empty batches.
+   * A read ends at this size even if it has found no record, because thousands of producers can
+   * each leave empty batches.
    */
   private static final int MAX_WITHOUT_RECORD = 1 << 20;
 
@@ -32,7 +40,7 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
   long nextSequenceNr;
 
   private boolean hasRecord;
-  private boolean interrupted;
+  private boolean needsSeek;
 
   BatchCollector(LogState log, long from, long limit, int maxBytes) {
     this.log = log;
@@ -51,10 +59,12 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
     return Math.max(from, nextOffset);
   }
 
-  /** Returns whether the answer continues with another part of the journal, and only once. */
+  /**
+   * Returns whether the read has to continue at another place in the journal, and resets that flag.
+   */
   boolean continuesElsewhere() {
-    boolean continues = interrupted && wanted() < limit;
-    interrupted = false;
+    boolean continues = needsSeek && wanted() < limit;
+    needsSeek = false;
     return continues;
   }
 
@@ -68,7 +78,7 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
     LogEvent event = LogEventCodec.decode(payload);
     if (wanted() < log.cleaning().end()) {
       // The source skips events that a later pass has deleted.
-      interrupted =
+      needsSeek =
           sequenceNr == log.cleaning().layout().placeOf(wanted()).from()
               && event instanceof LogEvent.BatchesCleaned cleaned
               && addAll(cleaned.content().list(), TruncationHistory.NONE, sequenceNr)
@@ -76,7 +86,7 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
       return false;
     }
     if (event instanceof LogEvent.BatchesCleaned) {
-      interrupted = log.layout().placeOf(wanted()).from() > sequenceNr;
+      needsSeek = log.layout().placeOf(wanted()).from() > sequenceNr;
       return false;
     }
     if (event instanceof LogEvent.BatchesAppended appended
@@ -88,14 +98,15 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
   }
 
   /** Returns false if the answer ends before the last batch. */
-  private boolean addAll(List<RecordBatch> batches, TruncationHistory cuts, long sequenceNr) {
+  private boolean addAll(
+      List<RecordBatch> batches, TruncationHistory truncations, long sequenceNr) {
     int bytesAfter = 0;
     for (RecordBatch batch : batches) {
       bytesAfter += batch.sizeInBytes();
     }
     for (RecordBatch batch : batches) {
       bytesAfter -= batch.sizeInBytes();
-      if (batch.nextOffset() <= wanted() || !cuts.isLive(batch.baseOffset(), sequenceNr)) {
+      if (batch.nextOffset() <= wanted() || !truncations.isLive(batch.baseOffset(), sequenceNr)) {
         continue;
       }
       boolean full = mayEnd() && bytes + batch.sizeInBytes() > maxBytes;

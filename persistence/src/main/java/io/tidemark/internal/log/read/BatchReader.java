@@ -15,7 +15,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reads record batches from a log's journal when no cache has them. Thread-safe. */
+/**
+ * Reads record batches by offset or timestamp from the journal files of a replica's log, for
+ * example for a consumer or follower that is too far behind to be served from memory.
+ *
+ * <p>The log's sparse index gives only a range of journal events, which this class then searches.
+ * It remembers where recent reads ended, so that sequential readers need no search. Reads block on
+ * the disk, and do not involve the log's actor. This class is thread-safe.
+ */
 public final class BatchReader {
   /**
    * Number of recent reads whose end positions are kept, so that parallel readers can continue
@@ -42,7 +49,7 @@ public final class BatchReader {
    * offset after each read to the first event that can contain it. An entry stays valid after a
    * truncation, because later writes get higher sequence numbers.
    */
-  private final Map<Long, Long> ends = new LinkedHashMap<>();
+  private final Map<Long, Long> resumePoints = new LinkedHashMap<>();
 
   public BatchReader(JournalEntrySource source, String persistenceId) {
     this.source = source;
@@ -65,7 +72,7 @@ public final class BatchReader {
     }
     // A repair may have moved the batch to an earlier event than the remembered one.
     synchronized (this) {
-      ends.remove(from);
+      resumePoints.remove(from);
     }
     return readOnce(log, from, limit, maxBytes);
   }
@@ -209,15 +216,15 @@ public final class BatchReader {
    * older one.
    */
   private synchronized long endedBefore(long from, LogState log) {
-    long sequenceNr = ends.getOrDefault(from, -1L);
+    long sequenceNr = resumePoints.getOrDefault(from, -1L);
     return sequenceNr <= log.sequenceNr() ? sequenceNr : -1;
   }
 
   private synchronized void ended(long nextOffset, long nextSequenceNr) {
-    ends.remove(nextOffset);
-    ends.put(nextOffset, nextSequenceNr);
-    if (ends.size() > MAX_ENDS) {
-      ends.remove(ends.keySet().iterator().next());
+    resumePoints.remove(nextOffset);
+    resumePoints.put(nextOffset, nextSequenceNr);
+    if (resumePoints.size() > MAX_ENDS) {
+      resumePoints.remove(resumePoints.keySet().iterator().next());
     }
   }
 

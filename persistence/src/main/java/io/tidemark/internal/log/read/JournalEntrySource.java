@@ -4,7 +4,11 @@ import io.tidemark.internal.record.FileRegion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Reads a log's events from its journal as bytes. */
+/**
+ * Gives direct access to the serialized events of a persistence ID in the local journal. A
+ * replica's records are stored in these events, and this interface lets {@link BatchReader} fetch
+ * them without going through Akka's replay.
+ */
 @FunctionalInterface
 public interface JournalEntrySource {
 

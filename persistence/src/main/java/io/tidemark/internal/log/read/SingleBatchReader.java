@@ -18,14 +18,17 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Reads single committed batches by their position in a file. The first read in a part of the log
- * scans up to a MiB, and notes the positions of all batches there. Thread-safe.
+ * Reads the one committed batch that contains an offset, for random access such as loading an
+ * entity's records. The log's sparse index would require a scan of up to a MiB for each such read.
+ * This class caches the file positions of all batches that a scan passes, so later reads nearby
+ * take a single disk access. It is thread-safe.
  *
- * <p>Positions are only hints: a batch counts if its offset and its checksum are right. Otherwise
- * the {@link BatchReader} reads it, and reports any damage.
+ * <p>Compaction or a repair can move batches, so a cached position is trusted only if the offset
+ * and the checksum found there are right. Otherwise {@link BatchReader} reads the batch, and
+ * reports any damage.
  */
 public final class SingleBatchReader {
-  /** Then all positions are forgotten. One takes 20 bytes of heap. */
+  /** The cache is cleared when it exceeds this many positions. Each takes 20 bytes of heap. */
   private static final int MAX_POSITIONS = 128 << 10;
 
   /** A scan continues this far after its batch, so that reads in ascending order gain, too. */
@@ -35,7 +38,10 @@ public final class SingleBatchReader {
   private final String persistenceId;
   private final BatchReader reader;
 
-  /** By first offset. They belong to the files that the pass {@link #pass} has left. */
+  /**
+   * The cached positions by first offset, valid until a compaction pass after {@link #pass} moves
+   * the batches.
+   */
   private final NavigableMap<Long, BatchPositions> runs = new TreeMap<>();
 
   private long pass;
@@ -170,10 +176,10 @@ public final class SingleBatchReader {
 
     /** The batches are the last bytes of their event. */
     private void add(
-        ParsedBatches batches, FileRegion event, TruncationHistory cuts, long sequenceNr) {
+        ParsedBatches batches, FileRegion event, TruncationHistory truncations, long sequenceNr) {
       long start = event.position() + event.bytes() - batches.buffer().remaining();
       for (RecordBatch batch : batches.list()) {
-        if (batch.baseOffset() < committed && cuts.isLive(batch.baseOffset(), sequenceNr)) {
+        if (batch.baseOffset() < committed && truncations.isLive(batch.baseOffset(), sequenceNr)) {
           if (size == offsets.length) {
             resize(2 * size);
           }

@@ -9,12 +9,14 @@ import io.tidemark.internal.record.BatchRewriter;
 import io.tidemark.internal.record.RecordBatch;
 
 /**
- * A lost event of a log's cleaned part, and its replacement. The replacement covers the same
- * offsets with the records that another replica's pass has left there.
+ * Rebuilds an unreadable journal event in the compacted part of a replica's log, from the records
+ * that another replica has at the same offsets.
  *
- * <p>That pass must have reached at least as far as this log's. Otherwise it has values whose
- * tombstones this log removes. If it has reached further, it has removed records in favour of later
- * ones. This log must have these, and its cleaned range must then include them.
+ * <p>Replicas compact independently, so not every replica is a suitable source. One that has
+ * compacted less could bring back values whose tombstones this log has removed, and is rejected.
+ * One that has compacted further has dropped records in favour of later ones. It is accepted only
+ * if this log has those later records, and this log's {@link CleanedRange} is then updated to
+ * record that it depends on them.
  */
 public final class LostCleanedEvent {
   private static final int BATCH_BYTES = 16 << 10;
@@ -60,6 +62,7 @@ public final class LostCleanedEvent {
     if (other.firstDirty() < own.firstDirty()
         // This log may still have the values of such tombstones.
         || lacksTombstonesBelow > own.firstDirty()
+        // This log must have the later records that superseded those the supplier removed.
         || other.highWatermark() > log.endOffset()
         || other.lastEpoch() != log.epochs().epochAt(other.highWatermark() - 1)) {
       return false;

@@ -12,12 +12,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A run of events that a log has lost, and their replacements. Other replicas have the same
- * batches, but in other events. So the batches are spread over the lost sequence numbers again, and
- * the remaining numbers get an event without effect.
+ * Works out which offsets a run of unreadable journal events contained, and builds replacement
+ * events from the batches of another replica.
  *
- * <p>Invariant: each batch stays in its span of the index. The log's state then also describes the
- * mended journal, because a truncation ends a span.
+ * <p>The events cannot simply be copied, because each replica groups the same batches into
+ * different events. The fetched batches are therefore spread over the lost sequence numbers, and
+ * any sequence number left over gets a harmless high watermark checkpoint.
+ *
+ * <p>Invariant: each batch stays between the same two points of the log's {@link OffsetIndex}, so
+ * the existing {@link LogState} also describes the repaired journal.
  */
 public final class LostEvents {
   /** An event of this size takes no more batches, unless it is the last one of its span. */
@@ -97,7 +100,7 @@ public final class LostEvents {
   public static List<RecordBatch> liveBatches(LogState log, long sequenceNr, LogEvent event) {
     return event instanceof LogEvent.BatchesAppended appended
         ? appended.content().list().stream()
-            .filter(it -> log.layout().truncations().isLive(it.baseOffset(), sequenceNr))
+            .filter(batch -> log.layout().truncations().isLive(batch.baseOffset(), sequenceNr))
             .toList()
         : List.of();
   }

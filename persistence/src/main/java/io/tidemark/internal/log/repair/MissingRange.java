@@ -8,12 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Records that a log has lost. Only one leader wrote in an epoch, so every replica's batch with one
- * of these offsets and this epoch is the lost one (log matching, Raft §5.3).
+ * The offsets, all of one leader epoch, that a replica has lost to damaged files and requests from
+ * other replicas. Only one leader writes in an epoch, so any replica's batch with the same offset
+ * and epoch is a copy of the lost one (log matching, Raft §5.3).
  *
  * @param until the first offset after the range
- * @param isCleaned whether the range is in the cleaned part. Each replica merges these records into
- *     other batches, so the first and the last one may reach beyond the range
+ * @param isCleaned whether the range is in the compacted part of the log. Each replica groups these
+ *     records into different batches, so the first and the last batch may reach beyond the range
  */
 public record MissingRange(long from, long until, int epoch, boolean isCleaned) {
   public MissingRange(long from, long until, int epoch) {

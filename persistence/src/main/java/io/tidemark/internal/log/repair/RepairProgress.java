@@ -1,6 +1,10 @@
 package io.tidemark.internal.log.repair;
 
-/** The result of one step in mending a log. */
+/**
+ * The result of one step in repairing the damaged files of a replica's log. It tells the broker
+ * what to do next, for example to fetch batches from another replica, to stop the replica, or to
+ * give up and replace the whole log.
+ */
 public sealed interface RepairProgress {
   default boolean endsAttempt() {
     return !(this instanceof Advanced || this instanceof NeedsRecords || this instanceof Rejected);

@@ -7,9 +7,11 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Another replica's batches for a {@link MissingRange}.
+ * The record batches that another replica has supplied to repair a {@link MissingRange} of a
+ * damaged log.
  *
- * @param pass the result of the pass that has cleaned them; null when the range is not cleaned
+ * @param pass how far the supplier has compacted its log, which decides whether the batches are
+ *     usable; null if the range is not compacted
  */
 public record ReplacementBatches(List<RecordBatch> batches, Pass pass) {
   public static final ReplacementBatches NONE = new ReplacementBatches(List.of(), null);
