@@ -153,8 +153,7 @@ public final class LogRecovery {
     if (!all.isEmpty()) {
       // The files may have been created or renamed just before a crash, or a flush may have
       // failed. So flush the directory before deleting segments: the checkpoint of their deletion
-      // must
-      // survive a power loss.
+      // must survive a power loss.
       DurableFiles.forceDirectory(folder);
     }
     for (Path file : all) {

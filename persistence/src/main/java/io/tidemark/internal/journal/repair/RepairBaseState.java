@@ -91,8 +91,7 @@ final class RepairBaseState {
           return stateIn(content.get());
         }
       } catch (UnreadableFileException | NoSuchFileException lost) {
-        // Try an older snapshot. If it refers to an earlier compaction, those batches are valid
-        // too.
+        // Try an older snapshot. The batches of an earlier compaction are valid too.
       }
     }
     return LogState.EMPTY;
