@@ -8,6 +8,8 @@ import akka.cluster.typed.ClusterSingleton;
 import akka.cluster.typed.SingletonActor;
 import akka.persistence.query.Offset;
 import akka.persistence.query.typed.EventEnvelope;
+import akka.stream.KillSwitches;
+import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.Source;
 import io.tidemark.cluster.internal.journal.JournalRecord.State;
 import io.tidemark.cluster.internal.journal.JournalTopic;
@@ -18,6 +20,7 @@ import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.handler.EventHandlerRunner;
 import io.tidemark.entities.internal.handler.ReaderRestarter;
 import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.journal.ProjectionSlot;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -48,6 +51,8 @@ public final class JournalProjection {
   private final String tag;
 
   private final EventHandlerRunner<?, Done> handling;
+  private final SharedKillSwitch running = KillSwitches.shared("projection");
+  private final Source<Object, NotUsed> stream;
 
   private JournalProjection(
       ReplicatedJournal journal,
@@ -59,6 +64,10 @@ public final class JournalProjection {
     this.stores = journal.stores();
     this.name = name;
     this.handling = handling;
+    this.stream =
+        ReaderRestarter.forEver("Projection " + ReaderRestarter.uniqueName(stores, name), this::run)
+            .<Object>map(saved -> saved)
+            .via(running.flow());
   }
 
   /**
@@ -93,11 +102,7 @@ public final class JournalProjection {
       Function<EventEnvelope<E>, CompletionStage<?>> handler) {
     ReplicatedJournal journal = ReplicatedJournal.get(system, configPath);
     String unique = ReaderRestarter.uniqueName(journal.stores(), name);
-    if (!journal.stores().projections().add(name)) {
-      // Akka would return the first singleton, so this handler would get no event.
-      throw new IllegalStateException(
-          "projection '%s' already runs on this node; choose another name".formatted(unique));
-    }
+
     EventHandlerRunner<E, Done> handling =
         new EventHandlerRunner<>(
             journal.stores(),
@@ -106,14 +111,25 @@ public final class JournalProjection {
             JournalStores.isAfterMigration(configPath),
             it -> handler.apply(it).thenApply(done -> Done.getInstance()));
     JournalProjection projection = new JournalProjection(journal, name, entityType, handling);
-    Behavior<Object> running =
-        ReaderRestarter.inActor(ReaderRestarter.forEver("Projection " + unique, projection::run));
+    ProjectionSlot slot = journal.stores().projectionSlot(name);
+    if (!slot.occupy(projection.stream)) {
+      throw new IllegalStateException(
+          "projection '%s' already runs on this node; stop it first, or choose another name"
+              .formatted(unique));
+    }
+    Behavior<Object> singleton = ReaderRestarter.inActor(slot.streams());
     ClusterSingleton.get(journal.stores().system())
         .init(
             SingletonActor.of(
-                    ActorFailurePolicy.RESTART.supervise(running), ENTITY_TYPE + "-" + unique)
+                    ActorFailurePolicy.RESTART.supervise(singleton), ENTITY_TYPE + "-" + unique)
                 .withStopMessage("stop"));
     return projection;
+  }
+
+  public CompletionStage<Done> stop() {
+    stores.projectionSlot(name).vacate(stream);
+    running.shutdown();
+    return stores.pool().deliver(handling.invoker().stop());
   }
 
   /**

@@ -24,6 +24,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.handler.EventHandlerRunner;
 import io.tidemark.entities.internal.handler.ReaderRestarter;
+import io.tidemark.entities.internal.handler.SerialHandlerInvoker;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.outbox.CompactionLimitUpdater;
 import io.tidemark.entities.internal.outbox.JournalOutboxLog;
@@ -68,11 +69,19 @@ public final class Outbox {
   private final Function<OwnedPartition, Source<OutboxLog.Read, NotUsed>> reader;
   private final BiFunction<String, Long, CompletionStage<Done>> skips;
   private final SharedKillSwitch running = KillSwitches.shared("outbox");
+  private final SerialHandlerInvoker invoker;
+  private final CompletableFuture<Done> streamEnded = new CompletableFuture<>();
+
+  /** Completes when the consumer of the stream's latest restart has shut down. */
+  private volatile CompletionStage<Done> consumerEnded =
+      CompletableFuture.completedFuture(Done.done());
 
   private Outbox(
       OutboxLog log,
       Function<OwnedPartition, Source<OutboxLog.Read, NotUsed>> reader,
-      BiFunction<String, Long, CompletionStage<Done>> skips) {
+      BiFunction<String, Long, CompletionStage<Done>> skips,
+      SerialHandlerInvoker invoker) {
+    this.invoker = invoker;
     this.log = log;
     this.reader = reader;
     this.skips = skips;
@@ -124,7 +133,8 @@ public final class Outbox {
             it ->
                 CompletableFuture.completedFuture(
                     checked(messages.apply(it), producer, log.system())));
-    return new Outbox(log, it -> log.read(it, handling), handling::skip).keepRunning(producer);
+    return new Outbox(log, it -> log.read(it, handling), handling::skip, handling.invoker())
+        .keepRunning(producer);
   }
 
   /**
@@ -153,7 +163,8 @@ public final class Outbox {
     new CompactionLimitUpdater(log).holdAll(0);
     BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> convert =
         (id, event) -> checked(messages.apply(id, (E) event), producer, log.system());
-    return new Outbox(log, it -> log.read(it, convert), log::skip).keepRunning(producer);
+    return new Outbox(log, it -> log.read(it, convert), log::skip, log.invoker())
+        .keepRunning(producer);
   }
 
   private static <K, V> List<ProducerRecord<ByteBuffer, ByteBuffer>> checked(
@@ -174,14 +185,18 @@ public final class Outbox {
               // Only the failure of the stream's own actor gets past the restarts.
               FatalFailureMonitor.get(log.system()).failed("outbox " + log.name(), failure);
               return Done.getInstance();
-            });
+            })
+        .thenAccept(streamEnded::complete);
     return this;
   }
 
   /** Stops this node's part. The other nodes take it over. */
-  public void stop() {
+  public CompletionStage<Done> stop() {
     running.shutdown();
     RunningOutboxes.get(log.system()).remove(log.name(), running);
+    return ApplicationDispatcher.pool(log.system())
+        .deliver(
+            invoker.stop().thenCompose(idle -> streamEnded).thenCompose(ended -> consumerEnded));
   }
 
   /**
@@ -287,7 +302,11 @@ public final class Outbox {
                 producer.withParallelism(MAX_RECORDS_IN_TRANSACTION),
                 log.group() + "-" + Node.of(log.system()).brokerId()))
         .map(Transactional.Envelope::partitionOffset)
-        .mapMaterializedValue(control -> NotUsed.getInstance());
+        .mapMaterializedValue(
+            control -> {
+              consumerEnded = control.isShutdown().exceptionally(failure -> Done.done());
+              return NotUsed.getInstance();
+            });
   }
 
   private Source<Transactional.Envelope<ByteBuffer, ByteBuffer>, NotUsed> messagesOf(

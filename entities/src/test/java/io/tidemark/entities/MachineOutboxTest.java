@@ -87,7 +87,8 @@ class MachineOutboxTest {
     assertEquals(
         List.of("b=1", "b=", "a=1", "a=2", "a="), SharedNode.awaitMessages(kit, type.name(), 5));
 
-    outbox.stop();
+    result(outbox.stop());
+    result(outbox.stop());
     write(notes, "a", "3", "");
     result(Outbox.remove(notes, "notes"));
     await().atMost(LONG).until(() -> eventsAfterCompaction(type), it -> it == 0);

@@ -8,7 +8,9 @@ import scala.jdk.CollectionConverters._
 
 /** Publishes the events of machines to topics. It needs the dependency `tidemark-entities`. */
 final class Outbox private (val asJava: entities.Outbox) {
-  def stop(): Unit = asJava.stop()
+
+  /** Stops publishing on this node. The other nodes take over its partitions. */
+  def stop(): Future[Done] = asJava.stop().future
 
   /** Gives up an event that keeps failing. */
   def skip(id: String, sequenceNr: Long): Future[Done] = asJava.skip(id, sequenceNr).done

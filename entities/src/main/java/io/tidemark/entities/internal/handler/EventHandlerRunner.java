@@ -4,7 +4,6 @@ import akka.Done;
 import akka.NotUsed;
 import akka.persistence.query.typed.EventEnvelope;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.cluster.internal.journal.IndexKey;
 import io.tidemark.cluster.internal.journal.LogPosition;
 import io.tidemark.cluster.internal.journal.ScanFilter;
@@ -13,16 +12,16 @@ import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.cluster.internal.journal.store.ReaderEntityTypeCheck;
 import io.tidemark.cluster.internal.journal.store.SkippedEventStore;
+import io.tidemark.entities.internal.handler.EventRetrier.Outcome;
+import io.tidemark.entities.internal.handler.EventRetrier.Status;
 import io.tidemark.entities.internal.journal.EventEnvelopeFactory;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.QueryStartPosition;
 import io.tidemark.entities.internal.reader.ScanResult;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
-import io.tidemark.internal.supervision.BackgroundFailures;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -55,7 +54,6 @@ public final class EventHandlerRunner<E, R> {
   private final Function<EventEnvelope<E>, CompletionStage<R>> handler;
   private final EventEnvelopeFactory envelopes;
   private final SerialHandlerInvoker calls;
-  private final BackgroundFailures failures;
 
   /**
    * @param name for operators, such as outbox/orders
@@ -75,7 +73,10 @@ public final class EventHandlerRunner<E, R> {
     this.handler = handler;
     this.envelopes = new EventEnvelopeFactory(stores);
     this.calls = new SerialHandlerInvoker(stores.pool(), MAX_CALL);
-    this.failures = BackgroundFailures.get(stores.system());
+  }
+
+  public SerialHandlerInvoker invoker() {
+    return calls;
   }
 
   public CompletionStage<Done> skip(String persistenceId, long sequenceNr) {
@@ -91,9 +92,8 @@ public final class EventHandlerRunner<E, R> {
 
   /** Never ends by itself. Run it only once. */
   public Source<Handled<R>, NotUsed> partition(int partition, LogPosition from) {
-    FailingEventReporter run =
-        new FailingEventReporter(
-            "%s in %s-%s".formatted(name, stores.journal().topic(), partition), failures);
+    EventRetrier run =
+        new EventRetrier(stores.system(), calls, name, stores.journal().topic(), partition);
     AtomicReference<LogPosition> at = new AtomicReference<>(from);
     return ReaderRestarter.<Handled<R>>forEver(
             run.name,
@@ -123,161 +123,99 @@ public final class EventHandlerRunner<E, R> {
             });
   }
 
-  private CompletionStage<Handled<R>> handle(FailingEventReporter run, ScanResult found) {
+  private CompletionStage<Handled<R>> handle(EventRetrier run, ScanResult found) {
     CompletionStage<List<R>> results =
         found.entry() == null
             ? CompletableFuture.completedFuture(List.of())
             : reader
                 .eventsOf(found.entry(), skipsMigrated)
-                .thenCompose(it -> new Write(run, found, it).next());
+                .thenCompose(events -> handleWrite(run, found, events));
     return results.thenApply(
         it -> new Handled<>(found.partition(), found.after(), found.entry() != null, it));
   }
 
-  /** The work on one atomic write. Each step starts the next one. */
-  private final class Write {
-    private final FailingEventReporter run;
+  /**
+   * Handles the events of one atomic write in order. A purge discards the results of all of them.
+   */
+  private CompletionStage<List<R>> handleWrite(
+      EventRetrier run, ScanResult found, List<StoredEvent> events) {
+    StreamId id = found.entry().id();
+    SharedJournalReader.PurgeCheck purge = reader.purgeCheck(id, found.checkedTo());
+    List<R> results = new ArrayList<>();
+    CompletionStage<Boolean> purged = CompletableFuture.completedFuture(false);
+    for (StoredEvent stored : events) {
+      JournalEvent event = new JournalEvent(run, found, purge, stored);
+      purged =
+          purged.thenCompose(
+              isPurged ->
+                  isPurged
+                      ? CompletableFuture.completedFuture(true)
+                      : run.deliver(id.persistenceId(), stored.sequenceNr(), event)
+                          .thenApply(
+                              outcome -> {
+                                results.addAll(outcome.results());
+                                return outcome.isPurged();
+                              }));
+    }
+    return purged.thenApply(isPurged -> isPurged ? List.of() : results);
+  }
+
+  private final class JournalEvent implements EventRetrier.Event<R> {
+    private final EventRetrier run;
     private final ScanResult found;
-    private final StreamId id;
-    private final Iterator<StoredEvent> events;
-    private final List<R> results = new ArrayList<>();
-    private final CompletableFuture<List<R>> done = new CompletableFuture<>();
     private final SharedJournalReader.PurgeCheck purge;
-    private StoredEvent event;
-    private long pauseMs;
-    private boolean isNoted;
+    private final StoredEvent stored;
 
-    /** The attempt that is overdue; otherwise null. */
-    private SerialHandlerInvoker.Call<List<R>> overdue;
-
-    Write(FailingEventReporter run, ScanResult found, List<StoredEvent> events) {
+    JournalEvent(
+        EventRetrier run,
+        ScanResult found,
+        SharedJournalReader.PurgeCheck purge,
+        StoredEvent stored) {
       this.run = run;
       this.found = found;
-      this.id = found.entry().id();
-      this.events = events.iterator();
-      this.purge = reader.purgeCheck(id, found.checkedTo());
+      this.purge = purge;
+      this.stored = stored;
     }
 
-    CompletionStage<List<R>> next() {
-      run.clear();
-      if (events.hasNext()) {
-        event = events.next();
-        pauseMs = 0;
-        isNoted = false;
-        overdue = null;
-        attempt();
-      } else {
-        done.complete(results);
-      }
-      return done;
+    @Override
+    public CompletionStage<Outcome<R>> handle() {
+      return stores.pool().deliver(purge.isPurged()).thenCompose(this::handleUnlessPurged);
     }
 
-    private void attempt() {
-      StoredEvent current = event;
-      SerialHandlerInvoker.Call<List<R>> call =
-          overdue == null ? calls.run(() -> call(current)) : overdue;
-      (call.result().isDone() ? call.result() : call.inTime())
-          .whenCompleteAsync(
-              (result, failure) -> {
-                if (run.isStopped()) {
-                  done.cancel(false);
-                } else if (failure == null && result == null) {
-                  drop();
-                } else if (failure == null) {
-                  results.addAll(result);
-                  next();
-                } else {
-                  overdue =
-                      FailureCauses.cause(failure) instanceof SerialHandlerInvoker.Overdue
-                          ? call
-                          : null;
-                  failed(FailureCauses.cause(failure));
-                }
-              },
-              stores.system().executionContext());
-    }
-
-    private void drop() {
-      run.clear();
-      done.complete(List.of());
-    }
-
-    /** The result is null after a purge. */
-    private CompletionStage<List<R>> call(StoredEvent stored) {
-      return stores
-          .pool()
-          .deliver(purge.isPurged())
-          .thenCompose(
-              isPurged -> isPurged ? CompletableFuture.completedFuture(null) : handle(stored));
-    }
-
-    private CompletionStage<List<R>> handle(StoredEvent stored) {
-      List<R> own = new ArrayList<>();
+    private CompletionStage<Outcome<R>> handleUnlessPurged(boolean isPurged) {
+      List<R> results = new ArrayList<>();
       CompletionStage<?> all = CompletableFuture.completedFuture(null);
-      if (!run.isStopped()) {
-        for (EventEnvelope<E> it : envelopes.<E>numbered(id, stored)) {
-          all = all.thenCompose(before -> handler.apply(it)).thenAccept(own::add);
+      if (!isPurged && !run.isStopped()) {
+        // An event adapter can turn one stored event into several.
+        for (EventEnvelope<E> envelope : envelopes.<E>numbered(found.entry().id(), stored)) {
+          all = all.thenCompose(before -> handler.apply(envelope)).thenAccept(results::add);
         }
       }
-      return all.thenApply(ended -> own);
+      return all.thenApply(ended -> new Outcome<>(results, isPurged));
     }
 
-    private void failed(Throwable cause) {
-      String advice =
-          FailingEventReporter.advice(
-              stores.journal().topic(), name, id.persistenceId(), event.sequenceNr());
-      pauseMs = run.failed(pauseMs, advice, cause);
-      // The note comes first, so that the advice works as soon as it is shown.
-      CompletionStage<?> noted =
-          isNoted
-              ? CompletableFuture.completedFuture(null)
-              : stores.call(
-                  it ->
-                      new SkippedEventStore(it.streams(), name)
-                          .noteFailure(found.entry(), event.sequenceNr()));
-      noted.whenComplete(
-          (written, failure) -> {
-            isNoted = failure == null;
-            run.report(advice, cause);
-            stores
-                .system()
-                .scheduler()
-                .scheduleOnce(
-                    Duration.ofMillis(pauseMs),
-                    () -> retry(cause),
-                    stores.system().executionContext());
-          });
+    @Override
+    public CompletionStage<?> recordFailure() {
+      return stores.call(
+          started ->
+              new SkippedEventStore(started.streams(), name)
+                  .noteFailure(found.entry(), stored.sequenceNr()));
     }
 
-    private void retry(Throwable cause) {
-      if (run.isStopped()) {
-        return;
-      }
+    @Override
+    public CompletionStage<Status> status() {
       LogPosition before = new LogPosition(found.after().journal(), found.entry().offset(), -1);
-      stores
+      ScanRequest record =
+          new ScanRequest(filter.withoutValues(), before, found.after().offset(), 1);
+      return stores
           .call(
-              it ->
-                  new SkippedEventStore(it.streams(), name)
-                      .isSkipped(found.entry(), event.sequenceNr()))
-          .thenAcceptBoth(
-              reader.scan(
-                  found.partition(),
-                  new ScanRequest(filter.withoutValues(), before, found.after().offset(), 1)),
-              (isSkipped, page) -> {
-                if (page.entries().isEmpty()) {
-                  drop();
-                } else if (isSkipped) {
-                  run.skipped(id.persistenceId(), event.sequenceNr());
-                  next();
-                } else {
-                  attempt();
-                }
-              })
-          .exceptionally(
-              unanswered -> {
-                failed(cause);
-                return null;
-              });
+              started ->
+                  new SkippedEventStore(started.streams(), name)
+                      .isSkipped(found.entry(), stored.sequenceNr()))
+          .thenApply(isSkipped -> isSkipped ? Status.SKIPPED : Status.PENDING)
+          .thenCombine(
+              reader.scan(found.partition(), record),
+              (status, page) -> page.entries().isEmpty() ? Status.PURGED : status);
     }
   }
 }

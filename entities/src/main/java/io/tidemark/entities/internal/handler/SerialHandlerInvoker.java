@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.handler;
 
+import akka.Done;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -30,9 +31,24 @@ public final class SerialHandlerInvoker {
   private final AtomicReference<CompletableFuture<?>> last =
       new AtomicReference<>(CompletableFuture.completedFuture(null));
 
+  private volatile boolean isStopped;
+
   public SerialHandlerInvoker(Executor executor, Duration limit) {
     this.executor = executor;
     this.limit = limit;
+  }
+
+  /**
+   * Tells each {@link EventRetrier} to invoke the handler no more. The stage completes when the
+   * current invocation has finished or has exceeded the time limit.
+   */
+  public CompletionStage<Done> stop() {
+    isStopped = true;
+    return run(() -> CompletableFuture.completedFuture(Done.done())).result();
+  }
+
+  boolean isStopped() {
+    return isStopped;
   }
 
   public <T> Call<T> run(Supplier<CompletionStage<T>> handler) {

@@ -23,7 +23,6 @@ import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.dispatch.PerEntitySequencer;
 import io.tidemark.internal.protocol.TopicName;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -66,7 +65,7 @@ public final class JournalStores {
   private final ElasticThreadPool pool;
   private final Executor serializers;
   private final Map<ActorRef, EntityIncarnation> incarnations = new ConcurrentHashMap<>();
-  private final Set<String> projections = ConcurrentHashMap.newKeySet();
+  private final Map<String, ProjectionSlot> projections = new ConcurrentHashMap<>();
   private final CompletableFuture<Started> started;
 
   private JournalStores(ActorSystem<?> system, String block) {
@@ -155,9 +154,8 @@ public final class JournalStores {
     return pool;
   }
 
-  /** The names of those that this node has started. */
-  public Set<String> projections() {
-    return projections;
+  public ProjectionSlot projectionSlot(String name) {
+    return projections.computeIfAbsent(name, absent -> new ProjectionSlot());
   }
 
   /** Of the running actors. The journal plugin adds and removes them. */

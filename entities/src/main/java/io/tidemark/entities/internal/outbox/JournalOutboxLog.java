@@ -7,7 +7,6 @@ import akka.stream.javadsl.Source;
 import io.tidemark.client.OwnedPartition;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.client.internal.core.consumer.TableEffect.Read;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.LogPosition;
 import io.tidemark.cluster.internal.journal.ScanPage;

@@ -9,31 +9,29 @@ import io.tidemark.client.OwnedPartition;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.client.internal.FailureCauses;
-import io.tidemark.client.internal.core.consumer.TableEffect.Read;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.entities.internal.handler.EventHandlerRunner;
-import io.tidemark.entities.internal.handler.FailingEventReporter;
+import io.tidemark.entities.internal.handler.EventRetrier;
+import io.tidemark.entities.internal.handler.EventRetrier.Outcome;
+import io.tidemark.entities.internal.handler.EventRetrier.Status;
 import io.tidemark.entities.internal.handler.ReaderRestarter;
 import io.tidemark.entities.internal.handler.SerialHandlerInvoker;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.stream.StreamLinkHeader;
-import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.machine.internal.OutboxClient;
 import io.tidemark.machine.internal.StartedMachineType;
 import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.machine.internal.core.model.Payload;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 
 /**
  * The events of a type of machine, for an outbox (E14). A failing event holds up only its
@@ -99,6 +97,10 @@ public final class MachineOutboxLog implements OutboxLog {
     return CompletableFuture.completedFuture(lastEntries.getOrDefault(partition, 0L));
   }
 
+  public SerialHandlerInvoker invoker() {
+    return calls;
+  }
+
   public CompletionStage<Done> skip(String id, long number) {
     return outbox.skip(id, number);
   }
@@ -110,121 +112,71 @@ public final class MachineOutboxLog implements OutboxLog {
     int partition = owned.partition().partition();
     // The former owner may have ended between its commit and its hold.
     lastEntries.put(partition, owned.startOffset());
-    Run run = new Run("outbox/%s in %s-%s".formatted(outbox.name(), topic(), partition), messages);
+    EventRetrier retrier =
+        new EventRetrier(system(), calls, "outbox/" + outbox.name(), topic(), partition);
     CompletionStage<PartitionReader> reader = Node.of(system()).client().reader(topic(), partition);
     return Source.completionStage(
             reader.thenCombine(
                 outbox.resume(partition, owned.startOffset(), owned.startEpoch()),
                 PartitionReader::source))
         .flatMapConcat(records -> records)
-        .mapAsync(1, run::handle)
+        .mapAsync(1, record -> handle(retrier, record, messages))
         .watchTermination(
             (started, ended) -> {
               ended.whenComplete(
                   (done, failure) -> {
-                    run.status.stop();
+                    retrier.stop();
                     reader.thenAccept(PartitionReader::close);
                   });
               return started;
             });
   }
 
-  /** The work on one partition. */
-  private final class Run {
-    private final FailingEventReporter status;
-    private final BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> messages;
-
-    Run(
-        String work,
-        BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> messages) {
-      this.status = new FailingEventReporter(work, BackgroundFailures.get(system()));
-      this.messages = messages;
+  private CompletionStage<Read> handle(
+      EventRetrier retrier,
+      ConsumerRecord<ByteBuffer, ByteBuffer> record,
+      BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> messages) {
+    if (MachineRecords.isOfMachine(record.key())) {
+      lastEntries.put(record.partition(), record.offset());
     }
-
-    CompletionStage<Read> handle(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
-      if (MachineRecords.isOfMachine(record.key())) {
-        lastEntries.put(record.partition(), record.offset());
-      }
-      Payload event = MachineRecords.eventOf(record.value(), record.headers());
-      CompletionStage<List<ProducerRecord<ByteBuffer, ByteBuffer>>> result =
-          event == null
-              ? CompletableFuture.completedFuture(List.of())
-              : new Event(this, record, event).attempt();
-      return result.thenApply(it -> new Read(record.offset() + 1, record.leaderEpoch(), it));
+    long next = record.offset() + 1;
+    Payload payload = MachineRecords.eventOf(record.value(), record.headers());
+    if (payload == null) {
+      return CompletableFuture.completedFuture(new Read(next, record.leaderEpoch(), List.of()));
     }
+    String id = StandardCharsets.UTF_8.decode(record.key().duplicate()).toString();
+    long sequenceNr = StreamLinkHeader.in(record.headers()).number();
+    var event =
+        new MachineEvent<>(
+            () -> messages.apply(id, type.logic().decodeEvent(payload)),
+            () -> outbox.noteFailure(id, sequenceNr, record.offset()));
+    return retrier
+        .deliver(id, sequenceNr, event)
+        .thenApply(outcome -> new Read(next, record.leaderEpoch(), outcome.results()));
   }
 
-  /** The work on one event. Each step starts the next one. */
-  private final class Event {
-    private final Run run;
-    private final String id;
-    private final long number;
-    private final long offset;
-    private final Payload payload;
-    private final CompletableFuture<List<ProducerRecord<ByteBuffer, ByteBuffer>>> done =
-        new CompletableFuture<>();
-    private long pauseMs;
-
-    /** The attempt that is overdue; otherwise null. */
-    private SerialHandlerInvoker.Call<List<ProducerRecord<ByteBuffer, ByteBuffer>>> overdue;
-
-    Event(Run run, ConsumerRecord<ByteBuffer, ByteBuffer> record, Payload payload) {
-      this.run = run;
-      this.id = StandardCharsets.UTF_8.decode(record.key().duplicate()).toString();
-      this.number = StreamLinkHeader.in(record.headers()).number();
-      this.offset = record.offset();
-      this.payload = payload;
+  /** One idempotent request both records the failure and returns whether the event was skipped. */
+  private record MachineEvent<R>(
+      Supplier<List<R>> messages, Supplier<CompletionStage<Boolean>> noteFailure)
+      implements EventRetrier.Event<R> {
+    @Override
+    public CompletionStage<Outcome<R>> handle() {
+      return CompletableFuture.completedFuture(new Outcome<>(messages.get(), false));
     }
 
-    CompletionStage<List<ProducerRecord<ByteBuffer, ByteBuffer>>> attempt() {
-      var call = overdue == null ? calls.run(this::convert) : overdue;
-      (call.result().isDone() ? call.result() : call.inTime())
-          .whenComplete(
-              (result, failure) -> {
-                if (failure == null) {
-                  end(result);
-                } else if (!run.status.isStopped()) {
-                  overdue =
-                      FailureCauses.cause(failure) instanceof SerialHandlerInvoker.Overdue
-                          ? call
-                          : null;
-                  failed(FailureCauses.cause(failure));
-                }
-              });
-      return done;
+    @Override
+    public CompletionStage<?> recordFailure() {
+      return noteFailure.get();
     }
 
-    private CompletionStage<List<ProducerRecord<ByteBuffer, ByteBuffer>>> convert() {
-      return run.status.isStopped()
-          ? CompletableFuture.failedFuture(new CancellationException())
-          : CompletableFuture.completedFuture(
-              run.messages.apply(id, type.logic().decodeEvent(payload)));
-    }
-
-    private void end(List<ProducerRecord<ByteBuffer, ByteBuffer>> messages) {
-      run.status.clear();
-      done.complete(messages);
-    }
-
-    /** The note comes first, so that the advice works as soon as it is shown. */
-    private void failed(Throwable cause) {
-      String advice = FailingEventReporter.advice(topic(), "outbox/" + outbox.name(), id, number);
-      pauseMs = run.status.failed(pauseMs, advice, cause);
-      outbox
-          .noteFailure(id, number, offset)
-          .whenComplete(
-              (isSkipped, unanswered) -> {
-                if (unanswered == null && isSkipped) {
-                  run.status.skipped(id, number);
-                  end(List.of());
-                } else {
-                  run.status.report(advice, cause);
-                  system()
-                      .scheduler()
-                      .scheduleOnce(
-                          Duration.ofMillis(pauseMs), this::attempt, system().executionContext());
-                }
-              });
+    /** State machines are never purged, so another attempt is safe even without an answer. */
+    @Override
+    public CompletionStage<Status> status() {
+      return noteFailure
+          .get()
+          .handle(
+              (isSkipped, failure) ->
+                  failure == null && isSkipped ? Status.SKIPPED : Status.PENDING);
     }
   }
 }

@@ -217,7 +217,7 @@ public final class InProcessNodes {
       throw new IllegalArgumentException(
           ("Cannot start node %s, because withSettings sets %s = off, but withNetworkFaults() needs"
                   + " that mode to drop messages. Remove the setting, or remove"
-                  + " withNetworkFaults() if the test does not call cut or isolate.")
+                  + " withNetworkFaults() if the test does not call disconnect or isolate.")
               .formatted(id, ArteryNetworkPartitions.TEST_MODE));
     }
     if (!networkFaults && testMode) {

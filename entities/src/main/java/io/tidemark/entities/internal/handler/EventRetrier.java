@@ -1,0 +1,205 @@
+package io.tidemark.entities.internal.handler;
+
+import akka.actor.typed.ActorSystem;
+import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Passes the events of one partition to the handler of a projection or an outbox, and retries each
+ * event until the handler succeeds, an operator skips the event, or its entity is purged.
+ *
+ * <p>Dropping a failing event would silently corrupt a read model, so the partition waits, and the
+ * cluster's status shows the command that skips the event. Entities and state machines store events
+ * and skips differently, which {@link Event} hides.
+ *
+ * <p>Invariant: at most one invocation of the handler runs for an event. An invocation that exceeds
+ * its time limit is reported and awaited, but not repeated.
+ */
+public final class EventRetrier {
+  private static final Logger LOG = LoggerFactory.getLogger(EventRetrier.class);
+  private static final long FIRST_BACKOFF_MS = 200;
+  private static final long MAX_BACKOFF_MS = 5_000;
+
+  /** What has happened to a failing event since its last attempt. */
+  public enum Status {
+    PENDING,
+    SKIPPED,
+    PURGED
+  }
+
+  /** The handler's results for an event. A skipped or purged event has none. */
+  public record Outcome<R>(List<R> results, boolean isPurged) {}
+
+  /** One stored event, with the operations that depend on where it is stored. */
+  public interface Event<R> {
+    /** Deserializes the event and invokes the application's handler. */
+    CompletionStage<Outcome<R>> handle();
+
+    /** Records in the log that this event fails. Only then can an operator skip it. */
+    CompletionStage<?> recordFailure();
+
+    CompletionStage<Status> status();
+  }
+
+  final String name;
+  private final ActorSystem<?> system;
+  private final SerialHandlerInvoker invoker;
+  private final String reader;
+  private final String topic;
+  private final BackgroundFailures failures;
+  private volatile boolean isStopped;
+
+  /**
+   * @param reader the name that operators see, such as {@code outbox/orders}
+   */
+  public EventRetrier(
+      ActorSystem<?> system,
+      SerialHandlerInvoker invoker,
+      String reader,
+      String topic,
+      int partition) {
+    this.name = "%s in %s-%s".formatted(reader, topic, partition);
+    this.system = system;
+    this.invoker = invoker;
+    this.reader = reader;
+    this.topic = topic;
+    this.failures = BackgroundFailures.get(system);
+  }
+
+  /** Returns the event's outcome. After a {@link #stop}, the stage may never complete. */
+  public <R> CompletionStage<Outcome<R>> deliver(String id, long sequenceNr, Event<R> event) {
+    Delivery<R> delivery = new Delivery<>(id, sequenceNr, event);
+    delivery.attempt();
+    return delivery.outcome;
+  }
+
+  /** Ends the retries, and removes the failure from the cluster's status. */
+  public synchronized void stop() {
+    isStopped = true;
+    failures.clear(name);
+  }
+
+  boolean isStopped() {
+    return isStopped || invoker.isStopped();
+  }
+
+  private synchronized void report(String advice, Throwable cause) {
+    if (!isStopped) {
+      failures.report(name, advice + ". The cause: " + cause);
+    }
+  }
+
+  private static String advice(String topic, String reader, String id, long number) {
+    return ("event %s of %s holds up this partition. Fix the cause, or run: tidemark skip-event"
+            + " --at HOST:PORT%s %s '%s' %1$s")
+        .formatted(
+            number,
+            id,
+            topic.equals(TopicName.JOURNAL) ? "" : " --topic " + topic,
+            reader,
+            id.replace("'", "'\\''"));
+  }
+
+  /** The attempts for one event. Each step starts the next, so the fields need no lock. */
+  private final class Delivery<R> {
+    private final String id;
+    private final long sequenceNr;
+    private final Event<R> event;
+    private final CompletableFuture<Outcome<R>> outcome = new CompletableFuture<>();
+    private long backoffMs;
+    private boolean isFailureRecorded;
+    private SerialHandlerInvoker.@Nullable Call<Outcome<R>> overdue;
+
+    Delivery(String id, long sequenceNr, Event<R> event) {
+      this.id = id;
+      this.sequenceNr = sequenceNr;
+      this.event = event;
+    }
+
+    void attempt() {
+      SerialHandlerInvoker.Call<Outcome<R>> call =
+          overdue == null ? invoker.run(this::handle) : overdue;
+      (call.result().isDone() ? call.result() : call.inTime())
+          .whenCompleteAsync(
+              (result, failure) -> {
+                if (isStopped()) {
+                  // The handler may not have run, so the offset must not move past this event.
+                  return;
+                }
+                if (failure == null) {
+                  finish(result);
+                } else {
+                  Throwable cause = FailureCauses.cause(failure);
+                  overdue = cause instanceof SerialHandlerInvoker.Overdue ? call : null;
+                  failed(cause);
+                }
+              },
+              system.executionContext());
+    }
+
+    private CompletionStage<Outcome<R>> handle() {
+      return isStopped()
+          ? CompletableFuture.failedFuture(new CancellationException())
+          : event.handle();
+    }
+
+    private void finish(Outcome<R> result) {
+      failures.clear(name);
+      outcome.complete(result);
+    }
+
+    private void failed(Throwable cause) {
+      String advice = advice(topic, reader, id, sequenceNr);
+      if (backoffMs == 0) {
+        LOG.warn("{} fails, and retries: {}", name, advice, cause);
+      }
+      backoffMs = Math.max(FIRST_BACKOFF_MS, Math.min(MAX_BACKOFF_MS, 2 * backoffMs));
+      // The failure is recorded first, so that the advice works as soon as it is shown.
+      CompletionStage<?> recorded =
+          isFailureRecorded ? CompletableFuture.completedFuture(null) : event.recordFailure();
+      recorded.whenComplete(
+          (written, failure) -> {
+            isFailureRecorded = failure == null;
+            report(advice, cause);
+            system
+                .scheduler()
+                .scheduleOnce(
+                    Duration.ofMillis(backoffMs), () -> retry(cause), system.executionContext());
+          });
+    }
+
+    private void retry(Throwable cause) {
+      if (isStopped()) {
+        return;
+      }
+      event
+          .status()
+          .thenAccept(this::continueWith)
+          .exceptionally(
+              unanswered -> {
+                failed(cause);
+                return null;
+              });
+    }
+
+    private void continueWith(Status status) {
+      switch (status) {
+        case PENDING -> attempt();
+        case PURGED -> finish(new Outcome<>(List.of(), true));
+        case SKIPPED -> {
+          LOG.warn("{} skips event {} of {}, as an operator has requested", name, sequenceNr, id);
+          finish(new Outcome<>(List.of(), false));
+        }
+      }
+    }
+  }
+}
