@@ -11,7 +11,7 @@ public final class CallRefusedException extends TidemarkException {
     super(error, "A call to entity '" + entityId + "' was not sent: " + reason);
   }
 
-  /** Has no stack trace, because a refusal must cost much less than a call. */
+  /** Omits the stack trace, to keep rejections cheap under overload. */
   @Override
   public synchronized Throwable fillInStackTrace() {
     return this;

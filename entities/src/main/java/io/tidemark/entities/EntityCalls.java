@@ -16,9 +16,18 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Protects entities from overload. Akka's mailboxes and stashes know no time-outs, so a command in
- * them runs even if its caller has given up. This class keeps the excess with the caller, where it
- * can be refused. Create one for each type of entity, and share it. Thread-safe.
+ * Protects entities from overload by limiting how many requests are sent to them at a time.
+ *
+ * <p>Akka's mailboxes and stashes know nothing of timeouts, so an overloaded entity keeps running
+ * commands whose callers have already given up. This class queues excess requests on the caller's
+ * side instead, where they can still be rejected. Create one instance per entity type and share it.
+ * It is thread-safe.
+ *
+ * <pre>{@code
+ * EntityCalls accounts = EntityCalls.create(system);
+ * CompletionStage<Balance> balance =
+ *     accounts.ask("alice", Duration.ofSeconds(5), remaining -> ref.ask(GetBalance::new, remaining));
+ * }</pre>
  */
 @ApiMayChange
 public final class EntityCalls {
@@ -44,7 +53,8 @@ public final class EntityCalls {
   }
 
   /**
-   * It lives as long as the actor system, and finds out itself how many calls to send at a time.
+   * Creates an instance that lives until the actor system terminates. It adjusts its concurrency
+   * limit automatically.
    */
   public static EntityCalls create(ClassicActorSystemProvider system) {
     EntityCalls calls = new EntityCalls(system.classicSystem());
@@ -53,13 +63,17 @@ public final class EntityCalls {
   }
 
   /**
-   * Makes a call when it is its turn, or fails with {@link CallRefusedException}. The calls to one
-   * entity keep their order. A call is not sent once you have cancelled or completed its future.
+   * Sends a request as soon as the concurrency limit allows it. Requests to the same entity keep
+   * their order. A queued request is not sent once you have cancelled or completed its future.
    *
-   * @param timeout for the wait and the reply together, from 1 ms to a day
-   * @param ask sends the command, as in {@code left -> ref.ask(Deposit::new, left)}. It gets the
-   *     remaining time, and its stage must complete within that. It runs on another thread
-   * @param <R> type of the reply
+   * @param entityId identifies the entity, for ordering
+   * @param timeout the total time for queueing and the reply, from 1 ms to one day
+   * @param ask sends the command, on another thread. It receives the remaining time, within which
+   *     its stage must complete
+   * @param <R> the type of the reply
+   * @return the outcome of {@code ask}, or a stage that fails with a {@link CallRefusedException}
+   *     if the request was never sent
+   * @throws IllegalArgumentException if the timeout is out of range
    */
   public <R> CompletionStage<R> ask(
       String entityId, Duration timeout, Function<Duration, CompletionStage<R>> ask) {

@@ -11,13 +11,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a query by tag or by slices has read: one log offset for each partition of its range. A
- * query that starts here continues after the event that had this offset, also inside an atomic
- * write.
+ * The position of a query by tag or by slices, which consists of one log offset for each partition
+ * that the query reads. A query that starts from this offset continues with the next event, even in
+ * the middle of an atomic write. Offsets are immutable, and can be stored with Akka's
+ * serialization.
  *
- * <p>It is valid only in its own journal, and while that has all the events that the query has
- * emitted. After a restore to an earlier moment, a query from here fails with a {@code
- * JournalException}, each time.
+ * <p>An offset is valid only for the journal that produced it. If a restore to an earlier point in
+ * time has removed events that the query had already emitted, every query from this offset fails
+ * with a {@code JournalException}.
  */
 public final class JournalOffset extends Offset {
   private final QueryPosition position;

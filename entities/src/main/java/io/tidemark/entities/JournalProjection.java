@@ -30,8 +30,19 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * A projection that keeps its offset in the journal, so it needs no database. It runs on one node
- * of the cluster. Its handler gets each event at least once, and an entity's events in their order.
+ * Passes the events of one entity type to a handler, typically to maintain a read model. The
+ * projection stores its offset in the replicated journal, so it needs no database.
+ *
+ * <pre>{@code
+ * JournalProjection totals =
+ *     JournalProjection.<Deposited>start(
+ *         system, "totals", "Account", envelope -> readModel.update(envelope));
+ * }</pre>
+ *
+ * <p>The projection runs as a cluster singleton. It delivers each entity's events in order and at
+ * least once, so the handler must be idempotent. If the handler fails, the event is retried and
+ * reported in the cluster's status. Later events of the same journal partition wait, while other
+ * partitions continue.
  */
 public final class JournalProjection {
   static final String ENTITY_TYPE = "tidemark-projection";
@@ -71,16 +82,18 @@ public final class JournalProjection {
   }
 
   /**
-   * Call it on each node, with the same arguments. A new name starts at the first event. If the
-   * handler fails, the projection retries that event, and the cluster's status names it. Other
-   * partitions continue.
+   * Starts a projection and returns immediately. Call it on every node with the same arguments. A
+   * projection with a new name begins at the first event, and otherwise resumes from its stored
+   * offset.
    *
-   * @param name of letters, digits, '.', '_' and '-'
-   * @param entityType the part of the persistence IDs before the bar. Another type needs a new name
-   * @param handler the next event waits for its stage. After 30 s, only the events of the same
-   *     partition do
-   * @param <E> type of events
-   * @throws IllegalStateException if this node has started it
+   * @param name 1 to 100 ASCII letters, digits, dots, underscores or hyphens
+   * @param entityType the part of the persistence IDs before the {@code |}. To change it, you must
+   *     also choose a new name
+   * @param handler processes one event at a time. If its stage takes more than 30 seconds, events
+   *     of other partitions no longer wait for it
+   * @param <E> the type of events
+   * @throws IllegalArgumentException if the name is invalid
+   * @throws IllegalStateException if a projection with this name is already started on this node
    */
   public static <E> JournalProjection start(
       ClassicActorSystemProvider system,
@@ -91,8 +104,12 @@ public final class JournalProjection {
   }
 
   /**
-   * The same for a further journal; see {@link ReplicatedJournal#get(ClassicActorSystemProvider,
-   * String)}. With {@link JournalQueries#AFTER_MIGRATION} as the block, it skips migrated events.
+   * Like {@link #start(ClassicActorSystemProvider, String, String, Function)}, but for a specific
+   * journal.
+   *
+   * @param configPath the path of an {@linkplain ReplicatedJournal#get(ClassicActorSystemProvider,
+   *     String) additional journal}, or {@link JournalQueries#AFTER_MIGRATION} to skip the events
+   *     that a journal migration has copied
    */
   public static <E> JournalProjection start(
       ClassicActorSystemProvider system,
@@ -126,6 +143,17 @@ public final class JournalProjection {
     return projection;
   }
 
+  /**
+   * Stops delivering events to this node's handler. The stored offset is kept, and you can start
+   * the projection again under the same name. Calling this method again has no further effect.
+   *
+   * <p>Call it on every node, as you do with {@code start}. It does not move the cluster singleton:
+   * if this node hosts the singleton, the projection pauses until you start it here again or the
+   * node leaves the cluster.
+   *
+   * @return a stage that completes when the handler's current invocation has finished or has run
+   *     for 30 seconds. No further event is delivered after that
+   */
   public CompletionStage<Done> stop() {
     stores.projectionSlot(name).vacate(stream);
     running.shutdown();
@@ -133,9 +161,10 @@ public final class JournalProjection {
   }
 
   /**
-   * Completes when the handler has had all events that an entity has now. Works on any node.
+   * Waits until the handler has processed all events that an entity has persisted so far, so that
+   * you can read your own writes from the read model. You can call it on any node.
    *
-   * @param timeout then the stage fails with a {@link JournalException}
+   * @param timeout how long to wait before the stage fails with a {@link JournalException}
    */
   public CompletionStage<Done> awaitEventsOf(String persistenceId, Duration timeout) {
     return journal.awaitProjection(
@@ -143,8 +172,12 @@ public final class JournalProjection {
   }
 
   /**
-   * Lets it pass the event at which it fails, within 5 s. Works on any node. The stage fails with a
-   * {@link JournalException} if it does not fail at this event.
+   * Skips an event that keeps failing. You can call it on any node, and the projection continues at
+   * its next retry, within 5 seconds.
+   *
+   * @param sequenceNr the event's sequence number, as shown in the cluster's status
+   * @return a stage that completes when the decision is stored, or fails with a {@link
+   *     JournalException} if the projection is not failing at this event
    */
   public CompletionStage<Done> skip(String persistenceId, long sequenceNr) {
     return handling.skip(persistenceId, sequenceNr);

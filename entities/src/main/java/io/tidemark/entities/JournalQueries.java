@@ -44,12 +44,22 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Akka's queries on the replicated journal. Each one emits an entity's events in their order, and
- * skips none. A {@code current} query includes all writes that were acknowledged before its start.
+ * Implements Akka's persistence queries for the replicated journal.
  *
- * <p>Queries by tag and by slices also emit deleted events, until the cleaner has removed them, but
- * no purged ones. They start at {@code NoOffset} or at a {@link JournalOffset}, and throw an {@link
- * IllegalArgumentException} for other offsets.
+ * <pre>{@code
+ * JournalQueries.get(system)
+ *     .eventsByTag("large-orders", Offset.noOffset())
+ *     .runForeach(envelope -> System.out.println(envelope.event()), system);
+ * }</pre>
+ *
+ * <p>Every query emits an entity's events in order and skips none. A query whose name starts with
+ * {@code current} includes all writes that were acknowledged before it started, and then completes.
+ * The other queries keep emitting new events.
+ *
+ * <p>Queries by tag and by slices also emit deleted events until compaction has removed them, but
+ * never {@linkplain ReplicatedJournal#purge purged} events. They start from {@code NoOffset} or a
+ * {@link JournalOffset}. They throw an {@link IllegalArgumentException} for other kinds of offset,
+ * and for an offset that does not cover all requested slices.
  */
 public final class JournalQueries
     implements ReadJournal,
@@ -72,12 +82,13 @@ public final class JournalQueries
         PagedPersistenceIdsQuery,
         EventTimestampQuery,
         LoadEventQuery {
-  /** The plugin's ID, for {@code PersistenceQuery} and for Akka Projections. */
+  /** The ID of the read journal plugin, for {@code PersistenceQuery} and Akka Projections. */
   public static final String IDENTIFIER = "tidemark.entities.query";
 
   /**
-   * The ID of a plugin whose queries by tag and by slices leave out the events that a {@code
-   * JournalMigration} has copied. They never start from snapshots.
+   * The ID of a read journal plugin whose queries by tag and by slices omit the events that a
+   * journal migration has copied. Use it for a read model that already contains those events. These
+   * queries never start from snapshots.
    */
   public static final String AFTER_MIGRATION = "tidemark.entities.query-after-migration";
 
@@ -95,14 +106,19 @@ public final class JournalQueries
     this.envelopes = new EventEnvelopeFactory(stores);
   }
 
-  /** The same as Akka's {@code PersistenceQuery} returns for {@link #IDENTIFIER}. */
+  /**
+   * Returns the queries for the default journal, as {@code PersistenceQuery} does for {@link
+   * #IDENTIFIER}.
+   */
   public static JournalQueries get(ClassicActorSystemProvider system) {
     return PersistenceQuery.get(system).getReadJournalFor(JournalQueries.class, IDENTIFIER);
   }
 
   /**
-   * The same for a further journal; see {@link ReplicatedJournal#get(ClassicActorSystemProvider,
-   * String)}.
+   * Returns the queries for an {@linkplain ReplicatedJournal#get(ClassicActorSystemProvider,
+   * String) additional journal}.
+   *
+   * @throws IllegalArgumentException if the configuration has no such path
    */
   public static JournalQueries get(ClassicActorSystemProvider system, String configPath) {
     return new JournalQueries(ReplicatedJournal.get(system, configPath).stores(), configPath);
@@ -285,24 +301,40 @@ public final class JournalQueries
     return Persistence.get(system).getSliceRanges(numberOfRanges);
   }
 
-  /** Scans the log, and takes up to 48 bytes of heap for each ID. */
+  /**
+   * Emits the persistence IDs that currently exist. The query scans the log and uses up to 48 bytes
+   * of heap per ID.
+   */
   @Override
   public Source<String, NotUsed> currentPersistenceIds() {
     return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).all(QueryMode.CURRENT);
   }
 
-  /** In the order of {@link String#compareTo}. Each page scans the log, so take large ones. */
+  /**
+   * Emits one page of persistence IDs, sorted by {@link String#compareTo}. Each page scans the log,
+   * so prefer large pages.
+   *
+   * @param afterId the last ID of the previous page, or empty for the first page
+   * @param limit the maximum number of IDs
+   */
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
     return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).page(afterId, limit, id -> true);
   }
 
-  /** Emits an ID again if its entity writes after a purge. */
+  /**
+   * Emits the existing persistence IDs, and then each new one. An ID is emitted again if its entity
+   * writes after being purged.
+   */
   @Override
   public Source<String, NotUsed> persistenceIds() {
     return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).all(QueryMode.LIVE);
   }
 
+  /**
+   * Returns the time at which an event was written, or an empty value if the event does not exist
+   * or was deleted.
+   */
   @Override
   public CompletionStage<Optional<Instant>> timestampOf(String persistenceId, long sequenceNr) {
     StreamId id = StreamId.Kind.EVENTS.of(persistenceId);
@@ -314,7 +346,10 @@ public final class JournalQueries
                 .runWith(Sink.headOption(), system));
   }
 
-  /** Fails with a {@link NoSuchElementException} if the event does not exist, or is deleted. */
+  /**
+   * Loads a single event. The stage fails with a {@link NoSuchElementException} if the event does
+   * not exist or was deleted.
+   */
   @Override
   public <E> CompletionStage<akka.persistence.query.typed.EventEnvelope<E>> loadEnvelope(
       String persistenceId, long sequenceNr) {

@@ -48,14 +48,27 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * Turns the events of entities or of machines into messages in topics. Readers with {@code
- * read_committed} get the messages of each stored event exactly once, and none for an event that
- * was not stored.
+ * A transactional outbox, which publishes the events of entities or state machines as records in
+ * topics. Consumers with the isolation level {@code read_committed} receive the records for each
+ * stored event exactly once, and none for an event that was not stored.
  *
- * <p>The events are in a topic, so the outbox is a transactional stream over it. The nodes share
- * its partitions in the consumer group {@code tidemark-outbox-NAME}, whose offsets never expire.
- * For machines, {@code @} and their topic follow the name. The cleaner removes no event that an
- * outbox has not read, even while it is stopped.
+ * <pre>{@code
+ * Outbox outbox =
+ *     Outbox.start(
+ *         orders,
+ *         "order-events",
+ *         producerSettings,
+ *         (id, event) -> List.of(new ProducerRecord<>("orders", id, toJson(event))));
+ * }</pre>
+ *
+ * <p>The events are themselves stored in a topic. The nodes share its partitions through the
+ * consumer group {@code tidemark-outbox-NAME}, whose offsets never expire. For state machines, an
+ * at sign and their topic are appended to that name. Compaction keeps all unpublished events, even
+ * while the outbox is stopped, so {@code remove} an outbox that you no longer need.
+ *
+ * <p>If your function throws or a topic cannot accept a record, the event is retried and reported
+ * in the cluster's status until it succeeds or you {@link #skip} it. Later events of the same
+ * partition wait, while other partitions continue.
  */
 public final class Outbox {
   private static final int MAX_RECORDS_IN_TRANSACTION = 10_000;
@@ -88,19 +101,21 @@ public final class Outbox {
   }
 
   /**
-   * Call it on each node, with the same arguments. A new name starts at the first event that the
-   * log has, but skips those that a migration has copied. If an event fails, or a topic cannot take
-   * its messages, the outbox retries it, and the cluster's status names it. Other partitions
-   * continue.
+   * Starts publishing the events of an entity type, and returns immediately. Call it on every node
+   * with the same arguments. An outbox with a new name begins at the oldest event in the log, but
+   * skips events that a journal migration has copied.
    *
-   * @param name of letters, digits, '.', '_' and '-'
-   * @param entityType the part of the persistence IDs before the bar. Another type needs a new name
-   * @param producer the serializers and settings for the messages
-   * @param messages those of one event, possibly none. It may be called again for the same event
-   * @param <E> type of events
-   * @param <K> type of the messages' keys
-   * @param <V> type of the messages' values
-   * @throws IllegalStateException if this node has started it, and not stopped it
+   * @param name 1 to 100 ASCII letters, digits, dots, underscores or hyphens
+   * @param entityType the part of the persistence IDs before the {@code |}. To change it, you must
+   *     also choose a new name
+   * @param producer the serializers and settings for the published records
+   * @param messages returns the records for one event, possibly none. It may be called more than
+   *     once for the same event
+   * @param <E> the type of events
+   * @param <K> the type of the messages' keys
+   * @param <V> the type of the messages' values
+   * @throws IllegalArgumentException if the name is invalid
+   * @throws IllegalStateException if an outbox with this name is already started on this node
    */
   public static <E, K, V> Outbox start(
       ClassicActorSystemProvider system,
@@ -112,9 +127,12 @@ public final class Outbox {
   }
 
   /**
-   * The same for a further journal; see {@link ReplicatedJournal#get(ClassicActorSystemProvider,
-   * String)}. With {@link JournalQueries#IDENTIFIER} as the block, or another journal's, it
-   * publishes migrated events, too.
+   * Like {@link #start(ClassicActorSystemProvider, String, String, ProducerSettings, Function)},
+   * but for a specific journal.
+   *
+   * @param configPath the path of an {@linkplain ReplicatedJournal#get(ClassicActorSystemProvider,
+   *     String) additional journal}. To publish migrated events as well, pass the ID of the
+   *     journal's query plugin, such as {@link JournalQueries#IDENTIFIER}
    */
   public static <E, K, V> Outbox start(
       ClassicActorSystemProvider system,
@@ -138,18 +156,22 @@ public final class Outbox {
   }
 
   /**
-   * Publishes the events of a type of machine, in their order for each machine. Call it on each
-   * node, right after {@code Machines.init}. A new name starts at the first event that the log
-   * still has. From then on, no snapshot or deletion removes an event before it is published. A
-   * failing event holds up only its partition, and the cluster's status names it.
+   * Starts publishing the events of a state machine type, in order for each state machine. Call it
+   * on every node, directly after {@code Machines.init}. An outbox with a new name begins at the
+   * oldest event that is still in the log. From then on, no snapshot or deletion removes an event
+   * before it is published.
    *
-   * @param name 1 to 100 letters, digits, '.', '_' and '-'; each type has names of its own
-   * @param messages gets a machine's ID and one event. It may be called again for the same event
-   * @param <E> type of all events of these machines
-   * @param <K> type of the messages' keys
-   * @param <V> type of the messages' values
-   * @throws IllegalStateException if this node has started it, and not stopped it
-   * @throws IllegalArgumentException for an invalid name, or a set from {@code Machines.connect}
+   * @param name 1 to 100 ASCII letters, digits, dots, underscores or hyphens; unique within the
+   *     type
+   * @param producer the serializers and settings for the published records
+   * @param messages returns the records, possibly none, for a state machine's ID and one event. It
+   *     may be called more than once for the same event
+   * @param <E> the type of all events of these machines
+   * @param <K> the type of the messages' keys
+   * @param <V> the type of the messages' values
+   * @throws IllegalArgumentException if the name is invalid, or the set comes from {@code
+   *     Machines.connect}
+   * @throws IllegalStateException if this outbox is already started on this node
    */
   @SuppressWarnings("unchecked") // The set decodes only events of its own type.
   public static <E, K, V> Outbox start(
@@ -190,7 +212,14 @@ public final class Outbox {
     return this;
   }
 
-  /** Stops this node's part. The other nodes take it over. */
+  /**
+   * Stops publishing on this node. The other nodes take over its partitions and continue from the
+   * last committed transaction. You can start the outbox again later. Calling this method again has
+   * no further effect.
+   *
+   * @return a stage that completes when this node's consumer has shut down, and the current
+   *     invocation of your function has finished or has run for 30 seconds
+   */
   public CompletionStage<Done> stop() {
     running.shutdown();
     RunningOutboxes.get(log.system()).remove(log.name(), running);
@@ -200,29 +229,34 @@ public final class Outbox {
   }
 
   /**
-   * Lets it pass the event at which it fails, within 5 s. Works on any node. The stage fails with a
-   * {@link JournalException}, or for machines a {@code MachineException}, if it does not fail at
-   * this event.
+   * Skips an event that keeps failing, so that no records are published for it. You can call it on
+   * any node, and the outbox continues at its next retry, within 5 seconds.
    *
-   * @param id the persistence ID, or the machine's ID
-   * @param sequenceNr the event's number, as the cluster's status shows it
+   * @param id the entity's persistence ID, or the state machine's ID
+   * @param sequenceNr the event's sequence number, as shown in the cluster's status
+   * @return a stage that completes when the decision is stored. If the outbox is not failing at
+   *     this event, the stage fails with a {@link JournalException} or, for state machines, a
+   *     {@code MachineException}
    */
   public CompletionStage<Done> skip(String id, long sequenceNr) {
     return skips.apply(id, sequenceNr);
   }
 
   /**
-   * Removes an outbox with its offsets. Until then, an unused outbox keeps deleted and purged
-   * events on the disks. The stage fails with a {@link GroupException} while the outbox runs on any
-   * node.
+   * Removes an outbox of entities together with its offsets. Until you do so, an unused outbox
+   * keeps deleted and purged events on disk. Removing an outbox that does not exist succeeds.
+   *
+   * @return a stage that fails with a {@link GroupException} if the outbox is still running on any
+   *     node
+   * @throws IllegalArgumentException if the name is invalid
    */
   public static CompletionStage<Done> remove(ClassicActorSystemProvider system, String name) {
     return remove(system, JournalStores.DEFAULT_BLOCK, name);
   }
 
   /**
-   * The same for a further journal; see {@link ReplicatedJournal#get(ClassicActorSystemProvider,
-   * String)}.
+   * Like {@link #remove(ClassicActorSystemProvider, String)}, for an outbox that was started with
+   * the given configuration path.
    */
   public static CompletionStage<Done> remove(
       ClassicActorSystemProvider system, String configPath, String name) {
@@ -232,7 +266,10 @@ public final class Outbox {
         .deliver(remove(log).thenCompose(removed -> log.forgetType("outbox/" + name)));
   }
 
-  /** The same for an outbox of machines. Until then, their topic is not compacted any further. */
+  /**
+   * Like {@link #remove(ClassicActorSystemProvider, String)}, for an outbox of state machines.
+   * Until you remove it, an unused outbox prevents further compaction of their topic.
+   */
   public static CompletionStage<Done> remove(MachineSet<?, ?> machines, String name) {
     return remove(new MachineOutboxLog(StartedMachineType.of(machines), name));
   }

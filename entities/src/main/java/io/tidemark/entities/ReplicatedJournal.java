@@ -35,11 +35,19 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
- * The replicated journal's calls beyond Akka's API. Its stages fail with a {@link
- * JournalException}. See docs/how-to/entities.md.
+ * Operations on the replicated journal that Akka Persistence does not offer: erasing an entity,
+ * reading a past state, and waiting for a projection. This class is thread-safe. If an operation on
+ * the journal fails, its stage fails with a {@link JournalException}.
+ *
+ * <pre>{@code
+ * CompletionStage<Done> erased = ReplicatedJournal.get(system).purge("Customer|alice");
+ * }</pre>
  */
 public final class ReplicatedJournal {
-  /** The ID of the plugin for durable states, for its queries. */
+  /**
+   * The ID of the durable state plugin, with which {@code DurableStateStoreRegistry} provides its
+   * queries.
+   */
   public static final String STATE_STORE = "tidemark.entities.state-store";
 
   private static final Duration POLL = Duration.ofMillis(20);
@@ -52,16 +60,20 @@ public final class ReplicatedJournal {
     this.stores = JournalStores.of(system, configPath);
   }
 
-  /** Starts the system's node if it does not run yet. Returns at once. */
+  /**
+   * Returns the default journal. It starts the system's Tidemark node if necessary, without waiting
+   * for the node to become ready.
+   */
   public static ReplicatedJournal get(ClassicActorSystemProvider system) {
     return get(system, JournalStores.DEFAULT_BLOCK);
   }
 
   /**
-   * The same for a further journal.
+   * Returns an additional journal, for applications that store groups of entities separately.
    *
-   * @param configPath the path of its settings, which are a copy of {@code tidemark.entities}
-   * @throws IllegalArgumentException if the system has no such settings
+   * @param configPath the path of the journal's settings, which are a copy of {@code
+   *     tidemark.entities}
+   * @throws IllegalArgumentException if the configuration has no such path
    */
   public static ReplicatedJournal get(ClassicActorSystemProvider system, String configPath) {
     if (!system.classicSystem().settings().config().hasPath(configPath)) {
@@ -77,10 +89,12 @@ public final class ReplicatedJournal {
   }
 
   /**
-   * Removes the events, snapshots and durable state of an entity, and its sequence number. Stop the
-   * entity first. Once the stage has completed, recoveries find nothing, and running queries on all
-   * nodes emit no more of it. That takes a second, so run many purges in parallel. The cleaner
-   * erases the bytes later. After a failure, call it again.
+   * Erases an entity's events, snapshots, durable state and sequence number. Stop the entity first.
+   *
+   * <p>Once the stage has completed, a recovery finds nothing, and running queries on all nodes
+   * emit no more of the entity's data. Compaction removes the bytes from disk later. A purge takes
+   * about a second, so run purges in parallel if you have many. If the stage fails, call this
+   * method again.
    */
   public CompletionStage<Done> purge(String persistenceId) {
     return stores
@@ -100,14 +114,19 @@ public final class ReplicatedJournal {
   }
 
   /**
-   * The state of an event-sourced entity at a past moment, by the clocks of its writers. If its
-   * first events are deleted, or it began with a snapshot, it starts from a snapshot that was saved
-   * before that moment.
+   * Computes the state that an event-sourced entity had at a point in time, by replaying its
+   * events. If its first events were deleted, or its history begins with a snapshot, the replay
+   * starts from a snapshot that was saved by that time. Without such a snapshot, the stage fails
+   * with {@link ErrorCode#SNAPSHOT_NOT_FOUND}.
    *
-   * @param eventHandler gets the events as the journal has them: after the event adapters of the
-   *     configuration, but before that of a behavior
-   * @param <E> type of events
-   * @param <S> type of the state, and of its snapshots
+   * @param moment the inclusive end of the replay, according to the clocks of the nodes that wrote
+   *     the events
+   * @param emptyState the state before the first event, which is also the result for an unknown
+   *     entity
+   * @param eventHandler returns the next state. The event adapters from the configuration have been
+   *     applied to its events, but the behavior's own adapter has not
+   * @param <E> the type of events
+   * @param <S> the type of the state, and of its snapshots
    */
   public <E, S> CompletionStage<S> stateAt(
       String persistenceId, Instant moment, S emptyState, BiFunction<S, E, S> eventHandler) {
@@ -124,12 +143,13 @@ public final class ReplicatedJournal {
   }
 
   /**
-   * Completes when a projection has handled all undeleted events that an entity has now. It must be
-   * one that gets the entity's last event.
+   * Waits until an Akka projection has processed all undeleted events that an entity has persisted
+   * so far, so that you can read your own writes. The projection's query must include the entity's
+   * last event.
    *
    * @param storedOffset reads the projection's offset, as {@code ProjectionManagement.getOffset}
    *     does. It is called every 20 ms
-   * @param timeout then the stage fails with {@link ErrorCode#REQUEST_TIMED_OUT}
+   * @param timeout how long to wait before the stage fails with {@link ErrorCode#REQUEST_TIMED_OUT}
    */
   public CompletionStage<Done> awaitProjection(
       String persistenceId,

@@ -1,8 +1,15 @@
 /**
- * Entities without a database: Akka Persistence on the replicated log, and fast failover. An
- * application enables them by including {@code tidemark-journal.conf} and {@code
- * entity-failover.conf} in its configuration. Start at {@link io.tidemark.entities.JournalQueries}
- * and {@link io.tidemark.entities.ReplicatedJournal}.
+ * Runs Akka Persistence on Tidemark's replicated log, so that event-sourced and durable state
+ * entities need no database.
+ *
+ * <p>The entities themselves use only Akka's API. Include {@code tidemark-journal.conf} in your
+ * configuration to store them in Tidemark, and {@code entity-failover.conf} to move them to another
+ * node quickly after a crash.
+ *
+ * <p>To read their events, use {@link JournalQueries} for Akka's persistence queries, {@link
+ * JournalProjection} to maintain a read model, or {@link Outbox} to publish to topics exactly once.
+ * {@link ReplicatedJournal} erases entities and reads their past states, and {@link EntityCalls}
+ * protects them from overload.
  */
 @NullMarked
 package io.tidemark.entities;

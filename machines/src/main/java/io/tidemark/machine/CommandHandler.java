@@ -1,17 +1,26 @@
 package io.tidemark.machine;
 
 /**
- * Decides what a command does. It runs only on the leader, so it may read a clock, and may change
- * between releases. It must have no side effects, because it runs again if its leader fails before
- * the commit. If it throws, only this command fails.
+ * Decides which events a command causes and what it replies.
  *
- * @param <E> type of the events
- * @param <S> type of the state
- * @param <C> type of the command
- * @param <R> type of the reply
+ * <p>The handler runs only on the partition's leader and is not replayed during recovery, so it may
+ * read a clock, and its logic may change between releases. It must have no side effects, because it
+ * runs again if the leader fails before the commit. If it throws, the command fails with a {@link
+ * MachineException} and the state remains unchanged.
+ *
+ * @param <E> the type of the events
+ * @param <S> the type of the state
+ * @param <C> the type of the command
+ * @param <R> the type of the reply
  */
 @FunctionalInterface
 public interface CommandHandler<E, S, C, R> {
-  /** Returns the effect of the command on this state. */
+  /**
+   * Returns the effect of a command.
+   *
+   * @param state the current state, which the handler must not modify
+   * @param command the command to handle
+   * @param effect the factory for the returned effect, valid only for this invocation
+   */
   Effect<E, S, R> apply(S state, C command, Effects<E, S> effect);
 }

@@ -13,12 +13,20 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a command handler: events, timers, messages, calls, and a reply. They are committed
- * together or not at all.
+ * The result of a command handler: events, timers, messages to other state machines, external
+ * calls, and a reply. All of them are committed atomically. Create an effect with the {@link
+ * Effects} that the handler receives.
  *
- * @param <E> type of the events
- * @param <S> type of the state
- * @param <R> type of the reply
+ * <pre>{@code
+ * return effects
+ *     .persist(new Reserved(command.seat()))
+ *     .startTimer("expiry", new Expire(), Duration.ofMinutes(10))
+ *     .thenReply(reservation -> Done.done());
+ * }</pre>
+ *
+ * @param <E> the type of the events
+ * @param <S> the type of the state
+ * @param <R> the type of the reply
  */
 public final class Effect<E, S, R> {
   /** All that an effect has besides its events and its reply. */
@@ -77,12 +85,16 @@ public final class Effect<E, S, R> {
   }
 
   /**
-   * An effect without a reply: a result needs none. Each method returns a new builder; continue
-   * with that one. A handler fails unless its effect has all that it has put into builders. So
-   * build no unused alternative.
+   * An effect that has no reply yet. A command handler completes it with {@link #thenReply},
+   * whereas a {@link ResultHandler} returns it as it is.
    *
-   * @param <E> type of the events
-   * @param <S> type of the state
+   * <p>Each method returns a new builder, which you must use from then on. To catch a forgotten
+   * return value, Tidemark fails the handler if anything that it has added to a builder is missing
+   * from the returned effect. Therefore, make your decision first, and build only the effect that
+   * you return.
+   *
+   * @param <E> the type of the events
+   * @param <S> the type of the state
    */
   public static final class Builder<E, S> {
     private static final Duration MAX_DELAY = Duration.ofDays(36_500);
@@ -98,13 +110,19 @@ public final class Effect<E, S, R> {
     }
 
     /**
-     * Sends this machine a command after a delay, once, whichever nodes fail. The timer never fires
-     * early, whatever the wall clocks show. Its delay continues across leaders and restarts, but
-     * not while all replicas are down. If the command fails, the timer is {@linkplain ParkedWork
-     * parked}.
+     * Schedules a command to this state machine after a delay. The timer is replicated, so its
+     * command takes effect exactly once even if nodes fail. If the command fails, the timer is
+     * {@linkplain ParkedWork parked} and retried.
      *
-     * @param key replaces this machine's timer with the same key
-     * @param delay from zero to 100 years
+     * <p>The timer never fires early, even if wall clocks jump. The delay keeps running across
+     * failovers and restarts, but not while all replicas are down.
+     *
+     * @param key identifies the timer within this state machine, and replaces any timer with the
+     *     same key. It must have 1 to 1,000 characters and must not start with {@code tidemark.},
+     *     or the effect fails
+     * @param command the command to run; its reply is discarded
+     * @param delay from zero to 100 years, rounded up to milliseconds
+     * @throws IllegalArgumentException if the delay is out of range
      */
     public Builder<E, S> startTimer(String key, Command<? super S, ?> command, Duration delay) {
       if (delay.isNegative() || delay.compareTo(MAX_DELAY) > 0) {
@@ -116,32 +134,38 @@ public final class Effect<E, S, R> {
     }
 
     /**
-     * Like {@link #startTimer}, but fires when {@code Effects.now} reaches a time. So an outage
-     * does not delay it.
+     * Like {@link #startTimer}, but fires when {@link Effects#now} reaches the given time. Use it
+     * for deadlines that an outage must not extend.
+     *
+     * @param time when to fire, rounded up to milliseconds; a time in the past fires immediately
      */
     public Builder<E, S> startTimerAt(String key, Command<? super S, ?> command, Instant time) {
       long atMs = Math.max(0, time.plusNanos(999_999).toEpochMilli());
       return with(new Timer(key, Objects.requireNonNull(command, "command"), -1, atMs));
     }
 
-    /** Cancels this machine's timer with the key, if there is one. It never fires afterwards. */
+    /**
+     * Cancels this state machine's timer with the given key, so that it never fires after this
+     * effect. Does nothing if there is no such timer.
+     */
     public Builder<E, S> cancelTimer(String key) {
       return with(new Timer(key, null, -1, -1));
     }
 
     /**
-     * Sends a command to a machine, after the commit. It runs exactly once, whichever nodes fail,
-     * and after this machine's earlier messages to that one. It has no time-out: if it fails, it is
-     * parked and retried. Its reply comes back if this type has {@link MachineType#onResult a
-     * handler} for it.
+     * Sends a command to a state machine once this effect is committed. The command runs exactly
+     * once, even if nodes fail, and messages between the same two state machines keep their order.
      *
-     * <p>A message that is too large or cannot be serialized fails this effect, and nothing is
-     * written.
+     * <p>A message has no timeout. If its command fails, it is {@linkplain ParkedWork parked} and
+     * retried. The reply is delivered only if the sending type has a {@linkplain
+     * MachineType#onResult result handler} for the command. A message that is too large or cannot
+     * be serialized fails the whole effect, and nothing is written.
      *
-     * @param type may be this machine's own. In its own initializer, Java needs a constant's
-     *     qualified name, such as {@code Bank.ACCOUNT}
-     * @param id 1 to 1,000 characters
-     * @param <T> type of the receiver's state
+     * @param type the receiver's type, which may be the sender's own. Inside that constant's
+     *     initializer, Java requires its qualified name, such as {@code Bank.ACCOUNT}
+     * @param id the receiver's ID, of 1 to 1,000 characters
+     * @param <T> the type of the receiver's state
+     * @throws IllegalArgumentException if the ID is invalid
      */
     @ApiMayChange
     public <T> Builder<E, S> send(ReceiverType<T> type, String id, Command<? super T, ?> command) {
@@ -153,15 +177,18 @@ public final class Effect<E, S, R> {
     }
 
     /**
-     * Runs the call's {@linkplain ExternalCalls function} after the commit, at least once. One
-     * result counts, and goes to {@link MachineType#onResult its handler}, if this type has one.
-     * Calls have no order.
+     * Makes an external call once this effect is committed. The call's {@linkplain ExternalCalls
+     * function} runs at least once, but only one result is accepted and passed to the {@linkplain
+     * MachineType#onResult result handler}, if there is one. External calls may run in any order.
      *
-     * <p>A call that is too large, cannot be serialized or has no function fails this effect, and
-     * nothing is written.
+     * <p>A call that is too large, cannot be serialized or has no registered function fails the
+     * whole effect, and nothing is written.
      *
-     * @param key 1 to 900 characters. It ends this machine's call with the same key, as {@link
-     *     #cancelCall} does. Two calls of one effect need two keys. Timers have keys of their own
+     * @param key identifies the call within this state machine, with 1 to 900 characters. A pending
+     *     call with the same key is cancelled as by {@link #cancelCall}. Keys of calls and keys of
+     *     timers do not conflict
+     * @throws IllegalArgumentException if the key is invalid, or this effect already has a call
+     *     with that key
      */
     @ApiMayChange
     public Builder<E, S> call(String key, ExternalCall<?> call) {
@@ -177,8 +204,11 @@ public final class Effect<E, S, R> {
     }
 
     /**
-     * Ends this machine's call with the key, if there is one. The machine never gets its result,
-     * not even a parked one. But an attempt may have reached the outside, or may still reach it.
+     * Cancels this state machine's pending external call with the given key, if there is one. Its
+     * result is never delivered, even if it is already parked. However, an attempt may already have
+     * reached the external system, or may still reach it.
+     *
+     * @throws IllegalArgumentException if the key does not have 1 to 900 characters
      */
     @ApiMayChange
     public Builder<E, S> cancelCall(String key) {
@@ -193,8 +223,11 @@ public final class Effect<E, S, R> {
     }
 
     /**
-     * @param reply gets the state after the events
-     * @param <R> type of the reply
+     * Completes the effect with a reply, which the caller receives after the commit.
+     *
+     * @param reply computes the reply from the state after this effect's events. It runs before the
+     *     commit, so it must have no side effects
+     * @param <R> the type of the reply
      */
     public <R> Effect<E, S, R> thenReply(Function<S, R> reply) {
       return new Effect<>(events, actions, reply);

@@ -5,10 +5,12 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Creates the {@link Effect} of one command, and describes where that command runs.
+ * Creates the {@link Effect} of a command or a result, and provides context such as the state
+ * machine's ID and the current time. Each invocation of a handler receives a new instance, which it
+ * must not keep.
  *
- * @param <E> type of the events
- * @param <S> type of the state
+ * @param <E> the type of the events
+ * @param <S> the type of the state
  */
 public final class Effects<E, S> {
   final Effect.CreatedParts tally = new Effect.CreatedParts();
@@ -18,59 +20,70 @@ public final class Effects<E, S> {
     this.context = context;
   }
 
-  /** Stores an event, and applies it to the state. */
+  /**
+   * Begins an effect that stores an event and applies it to the state. The command fails if the
+   * event has no handler or cannot be serialized.
+   */
   public Effect.Builder<E, S> persist(E event) {
     return persistAll(List.of(event));
   }
 
-  /** Stores all of these events or none, and applies them in order. */
+  /**
+   * Begins an effect that stores the events atomically and applies them in order. The list may be
+   * empty.
+   */
   public Effect.Builder<E, S> persistAll(List<? extends E> events) {
     List<E> all = List.copyOf(events);
     tally.parts.addAll(all);
     return new Effect.Builder<>(all, List.of(), tally);
   }
 
-  /** Stores no event. Use it for only timers, messages or calls. */
+  /** Begins an effect without events, to which you can add timers, messages and external calls. */
   public Effect.Builder<E, S> none() {
     return persistAll(List.of());
   }
 
   /**
-   * Only replies, for example with a rejection. This reply is committed too, so a replaced leader
-   * cannot give it.
+   * Returns an effect that only replies, for example to reject a command. The reply is still
+   * committed to the log, so a deposed leader cannot answer from outdated state.
    *
-   * @param <R> type of the reply
+   * @param <R> the type of the reply
    */
   public <R> Effect<E, S, R> reply(R reply) {
     return none().thenReply(state -> reply);
   }
 
-  /** The ID of this machine. */
+  /** Returns the ID of the state machine that is handling the command. */
   public String machineId() {
     return context.machineId();
   }
 
   /**
-   * A number for this command's first event, to use as a revision or a fencing token. It is higher
-   * than that of each earlier event of this machine, also of those that a restore or a forced
-   * recovery has lost. It rises in leaps, and is not the event's offset in the log.
+   * Returns a number for this command's first event that can serve as a revision or a fencing
+   * token. It is higher than the number of every earlier event of this state machine, including
+   * events that were lost in a restore or a forced recovery. Revisions are not consecutive, and
+   * they are not log offsets.
    */
   public long revision() {
     return context.revision();
   }
 
   /**
-   * The time that most nodes' clocks agree on. It does not go back for a machine, even with a new
-   * leader, unless most clocks are set back by more than 10 s.
+   * Returns the time on which the majority of the nodes' clocks agree, with millisecond precision.
+   * For one state machine, this time never goes backwards, even after a failover, unless most
+   * clocks are set back by more than 10 seconds.
    */
   public Instant now() {
     return Instant.ofEpochMilli(context.timestampMs());
   }
 
   /**
-   * The highest version that all replicas have had; at most this code's own. Persist a new type of
-   * event only when this is at least the version that added its handler. It is 1 until each replica
-   * has reported a higher one.
+   * Returns the highest {@linkplain MachineType#withVersion version} that all replicas have run,
+   * but no more than this code's own version. It is 1 until every replica has reported a higher
+   * version.
+   *
+   * <p>During a rolling deployment, old replicas cannot apply a new class of event. Persist such an
+   * event only once this method returns at least the version that introduced its handler.
    */
   public int version() {
     return context.version();

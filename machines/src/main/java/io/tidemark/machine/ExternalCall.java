@@ -3,13 +3,14 @@ package io.tidemark.machine;
 import akka.annotation.ApiMayChange;
 
 /**
- * A machine's request to the outside, such as a payment API or an actor. It is stored like an
- * event, and {@link ExternalCalls} has its function.
+ * A side effect that a state machine requests with {@link Effect.Builder#call}, such as a request
+ * to a payment service. The call is plain data that is stored like an event. The function that
+ * performs it is registered in {@link ExternalCalls}.
  *
- * <p>It runs at least once, so give it an idempotency key for the other side. Use a business ID,
- * such as the order's.
+ * <p>Because a call may run more than once, include an idempotency key that the external system can
+ * use to detect duplicates, such as the order's ID.
  *
- * @param <R> type of the result
+ * @param <R> the type of the result
  */
 @ApiMayChange
 public interface ExternalCall<R> extends Request<R> {}

@@ -7,42 +7,49 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * The functions that run a type's {@link ExternalCall calls}. Immutable.
+ * The functions that perform the {@linkplain ExternalCall external calls} of a state machine type.
+ * Instances are immutable.
  *
  * <pre>{@code
  * machines.init(ORDER, ExternalCalls.on(Charge.class, payments::charge).on(Annul.class, payments::annul));
  * }</pre>
  *
- * <p>A function runs on the machine's leader, after the commit, and not on the machine's thread.
- * After an exception, a failed stage or 30 s without a result, it runs again. The pauses grow from
- * about a second to a minute, and the retries never end. So return a refusal as a value, and use a
- * timer for a deadline. A late result still counts. When a class has eight times more late stages
- * than may run, the oldest is cancelled. A function that blocks counts as running until it returns.
- * While late ones block half of a class's places, their calls are not retried.
+ * <p>A function runs on the leader's node after the effect is committed, on a different thread from
+ * the handlers. It is retried if it throws, returns a failed stage, or has no result after 30
+ * seconds. The backoff grows from about a second to a minute, and retries never end. Therefore,
+ * return a permanent refusal as an ordinary result, and use a timer if you need a deadline.
+ *
+ * <p>A result that arrives after the 30 seconds is still accepted. To bound memory, the oldest
+ * overdue stage of a call class is cancelled once there are eight times as many as the class's
+ * concurrency limit. A function that blocks counts against that limit until it returns. While
+ * overdue functions block half of the limit, their calls are not retried.
  */
 @ApiMayChange
 public sealed interface ExternalCalls {
-  /** The default limit of running attempts, for each class of call, machine type and node. */
+  /** The default limit on concurrent attempts, per call class, state machine type and node. */
   int DEFAULT_MAX_RUNNING = 64;
 
-  /** No functions. */
+  /** Returns a chain without functions, for a type that makes no external calls. */
   static Chain none() {
     return Chain.EMPTY;
   }
 
-  /** Begins with one function; see {@link Chain#on(Class, Function)}. */
+  /** Returns a chain with one function, as described in {@link Chain#on(Class, Function)}. */
   static <R, C extends ExternalCall<R>> Chain on(
       Class<C> type, Function<? super C, ? extends CompletionStage<R>> function) {
     return none().on(type, function);
   }
 
-  /** Begins with one function; see {@link Chain#on(Class, int, Function)}. */
+  /**
+   * Returns a chain with one function and its concurrency limit, as described in {@link
+   * Chain#on(Class, int, Function)}.
+   */
   static <R, C extends ExternalCall<R>> Chain on(
       Class<C> type, int maxRunning, Function<? super C, ? extends CompletionStage<R>> function) {
     return none().on(type, maxRunning, function);
   }
 
-  /** Functions to which more can be added. Each method returns a new chain. */
+  /** An immutable set of functions. Each method returns a new chain with one more function. */
   final class Chain implements ExternalCalls {
     private static final Chain EMPTY = new Chain(Map.of());
     private static final int MAX_RUNNING = 10_000;
@@ -56,9 +63,13 @@ public sealed interface ExternalCalls {
     }
 
     /**
-     * Adds the function of a class, or of each class of a sealed interface.
+     * Adds the function for a class of calls, with the concurrency limit {@link
+     * #DEFAULT_MAX_RUNNING}.
      *
-     * @throws IllegalArgumentException when a class has a function already
+     * @param type a concrete class, or a sealed interface that stands for all its implementations
+     * @param function performs one attempt and returns its result
+     * @throws IllegalArgumentException if a class already has a function, or is abstract but not
+     *     sealed
      */
     public <R, C extends ExternalCall<R>> Chain on(
         Class<C> type, Function<? super C, ? extends CompletionStage<R>> function) {
@@ -66,10 +77,11 @@ public sealed interface ExternalCalls {
     }
 
     /**
-     * Adds a function with its own limit.
+     * Like {@link #on(Class, Function)}, but with a specific concurrency limit.
      *
-     * @param maxRunning attempts of each class at a time on one node, from 1 to 10,000. Further
-     *     calls of that class wait, and hold up no other class
+     * @param maxRunning how many attempts of each class may run at once on one node, from 1 to
+     *     10,000. Further calls of that class wait, without delaying other classes
+     * @throws IllegalArgumentException also if the limit is out of range
      */
     public <R, C extends ExternalCall<R>> Chain on(
         Class<C> type, int maxRunning, Function<? super C, ? extends CompletionStage<R>> function) {

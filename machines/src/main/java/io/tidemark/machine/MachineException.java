@@ -13,14 +13,18 @@ public final class MachineException extends TidemarkException {
   }
 
   /**
-   * True if the command may have run, or may still run. It never runs after a later command of the
-   * same caller. False if the call changed nothing, and never will.
+   * Returns true if the command may have run or may still run, although never after a later command
+   * from the same caller. In that case, repeat it only with an idempotency key. Returns false if
+   * the request has changed nothing and never will.
    */
   public boolean isOutcomeUnknown() {
     return outcomeUnknown;
   }
 
-  /** Only its cause has a stack trace, because a refusal must cost much less than a call. */
+  /**
+   * Omits the stack trace, to keep rejections cheap under overload. The cause, if any, has its own
+   * stack trace.
+   */
   @Override
   public synchronized Throwable fillInStackTrace() {
     return this;

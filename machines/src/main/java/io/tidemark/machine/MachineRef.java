@@ -19,16 +19,26 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * One machine, wherever it runs. A ref is cheap, immutable and thread-safe.
+ * Sends commands and queries to one state machine, regardless of the node on which it runs.
+ * References are cheap, immutable and thread-safe.
  *
- * <p>Each command runs once, through retries and fail-overs. The commands of one {@code MachineSet}
- * to one machine run in the order of the calls. Calls fail with {@link MachineException}. A
- * callback of a stage may block: the other results then pass it.
+ * <pre>{@code
+ * MachineRef<Account> account = accounts.refFor("alice");
+ * CompletionStage<Balance> balance = account.ask(new Deposit(500));
+ * }</pre>
  *
- * <p>Under overload, the excess fails with {@code OVERLOADED}, and has not run. A waiting command
- * is not started near the end of its time, or after its future was cancelled.
+ * <p>Tidemark retries a command across failovers until the timeout, without ever applying it twice.
+ * Commands that are sent through the same {@link MachineSet} to the same state machine run in the
+ * order in which they were sent.
  *
- * @param <S> type of the state
+ * <p>Stages and streams fail with a {@link MachineException}. Under overload, excess requests fail
+ * with {@code OVERLOADED} without having run. A queued command is not started if its timeout is
+ * about to expire or its future was cancelled.
+ *
+ * <p>You may block in a callback of a returned stage. Other replies are then delivered on another
+ * thread, so callbacks can run out of order.
+ *
+ * @param <S> the type of the state
  */
 public final class MachineRef<S> {
   private final MachineRequestSender calls;
@@ -41,12 +51,17 @@ public final class MachineRef<S> {
     this.timeout = timeout;
   }
 
-  /** The machine's ID. */
+  /** Returns the state machine's ID. */
   public String id() {
     return id;
   }
 
-  /** The same machine with another time limit for each call, including its retries. */
+  /**
+   * Returns a reference to the same state machine with another timeout.
+   *
+   * @param limit the time allowed for each request including its retries, from 1 ms to 365 days
+   * @throws IllegalArgumentException if the limit is out of range
+   */
   public MachineRef<S> withTimeout(Duration limit) {
     if (limit.toMillis() < 1 || limit.toDays() > 365) {
       throw new IllegalArgumentException("time-out " + limit + "; allowed: 1 ms to 365 days");
@@ -55,43 +70,49 @@ public final class MachineRef<S> {
   }
 
   /**
-   * Runs a command. The reply comes when its effect is committed.
+   * Runs a command and completes with its reply once the effect is committed. After a failure,
+   * check {@link MachineException#isOutcomeUnknown} before you send the command again.
    *
-   * @param <R> type of the reply
+   * @param <R> the type of the reply
    */
   public <R> CompletionStage<R> ask(Command<? super S, R> command) {
     return call(Kind.COMMANDS, "", command, 0);
   }
 
   /**
-   * Runs a command, unless this machine has already run one with the key. Then it returns that
-   * reply. Use it to repeat a command after an unknown outcome, or after the caller has restarted.
-   * A command that fails does not use up its key.
+   * Runs a command unless this state machine has already run it with the same idempotency key, in
+   * which case the original reply is returned. This makes it safe to repeat a command after an
+   * unknown outcome or a restart of the caller.
    *
-   * <p>A key belongs to one command. With another class or other content, the call fails with
-   * {@code IDEMPOTENCY_KEY_REUSED}.
+   * <p>A command that fails does not use up its key. Reusing a key for a command with another class
+   * or other content fails with {@code IDEMPOTENCY_KEY_REUSED}.
    *
-   * @param idempotencyKey 1 to 1,000 characters; kept for a day by default
-   * @param <R> type of the reply
+   * @param idempotencyKey 1 to 1,000 characters; remembered for the type's {@linkplain
+   *     MachineType#withIdempotencyRetention idempotency retention}
+   * @param <R> the type of the reply
+   * @throws IllegalArgumentException if the key is invalid
    */
   public <R> CompletionStage<R> ask(Command<? super S, R> command, String idempotencyKey) {
     return call(Kind.COMMANDS, MachineCall.checked("idempotency key", idempotencyKey), command, 0);
   }
 
   /**
-   * Reads linearizably: the answer includes each command that any caller has completed, and this
-   * caller's earlier commands. It writes nothing, and needs no clock.
+   * Runs a linearizable query. The answer reflects every command that has completed for any caller,
+   * as well as the commands that this caller sent earlier. The query writes nothing, and its
+   * guarantee does not depend on clocks.
    *
-   * @param <R> type of the answer
+   * @param <R> the type of the answer
    */
   public <R> CompletionStage<R> ask(Query<? super S, R> query) {
     return call(Kind.READ, "", query, 0);
   }
 
   /**
-   * Runs a command, and sends its reply or its {@link MachineException} to an actor.
+   * Runs a command and sends the outcome to an actor.
    *
-   * @param <R> type of the reply
+   * @param replyTo receives the reply as a success, or a {@link MachineException} as an error. A
+   *     null reply also arrives as an error, because it is not a valid actor message
+   * @param <R> the type of the reply
    */
   public <R> void tell(Command<? super S, R> command, ActorRef<StatusReply<R>> replyTo) {
     CompletableFuture<MachineRequestSender.Reply<R>> result = new CompletableFuture<>();
@@ -109,48 +130,59 @@ public final class MachineRef<S> {
   }
 
   /**
-   * Runs the commands of a stream in order, and emits their replies. It fails with the first
-   * command that fails; later ones that were in flight may still run.
+   * Returns a flow that runs commands in order and emits their replies. The flow fails when the
+   * first command fails, but later commands that are already in flight may still run.
    *
-   * @param inFlight how many commands may wait for their replies
-   * @param <C> type of the commands
-   * @param <R> type of the replies
+   * @param inFlight how many commands may be waiting for replies before the flow applies
+   *     backpressure; at least 1
+   * @param <C> the type of the commands
+   * @param <R> the type of the replies
    */
   public <R, C extends Command<? super S, R>> Flow<C, R, NotUsed> flow(int inFlight) {
     return Flow.<C>create().mapAsync(inFlight, command -> ask(command));
   }
 
   /**
-   * Reads this node's copy, or the leader's if it has none. The answer may be old. But it includes
-   * this caller's completed commands, and is never older than its earlier answers.
+   * Runs a query on this node's replica, or on the leader if this node has no replica. The answer
+   * may be stale, but it reflects this caller's completed commands and is never older than an
+   * answer that this caller received earlier.
    *
-   * @param <R> type of the answer
+   * @param <R> the type of the answer
    */
   public <R> CompletionStage<R> askLocal(Query<? super S, R> query) {
     return askLocal(query, 0);
   }
 
   /**
-   * Like {@link #askLocal(Query)}, but also includes all that another caller had seen.
+   * Like {@link #askLocal(Query)}, but the answer also reflects everything that another caller has
+   * seen. Use it to read your own writes when consecutive requests of a user reach different nodes.
    *
-   * @param position that caller's {@link #position} for this machine
-   * @param <R> type of the answer
+   * @param position the other caller's {@link #position} for this state machine, or 0 for no
+   *     additional requirement
+   * @param <R> the type of the answer
    */
   public <R> CompletionStage<R> askLocal(Query<? super S, R> query, long position) {
     return call(Kind.READ_LOCAL, "", query, position);
   }
 
-  /** How far this caller has seen the machine's log. */
+  /**
+   * Returns a token for how much of the state machine's log this caller has seen. Another caller
+   * can pass it to {@link #askLocal(Query, long)}.
+   */
   public long position() {
     return calls.position(id);
   }
 
   /**
-   * Emits the current answer to a query, and then each different one. It may skip states, never
-   * goes back, and reaches the newest one. It outlasts outages, and fails if the query does. It
-   * fails at its start with {@code OVERLOADED} if the partition has 20,000 watches on one node.
+   * Returns a source that emits the current answer to a query, and then a new answer whenever it
+   * changes. The source may skip intermediate states, but it never returns to an older state and
+   * eventually emits the latest answer.
    *
-   * @param <R> type of the answer, which must not be null
+   * <p>The source keeps waiting during an outage, and fails if the query fails. It fails with
+   * {@code OVERLOADED} when it starts if the partition already has 20,000 watches on the serving
+   * node.
+   *
+   * @param <R> the type of the answer, which must not be null
    */
   public <R> Source<R, NotUsed> watch(Query<? super S, R> query) {
     return Source.<Long, Optional<MachineRequestSender.Reply<R>>>unfoldAsync(

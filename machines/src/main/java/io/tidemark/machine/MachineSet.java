@@ -22,9 +22,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All machines of one type. Thread-safe.
+ * All state machines of one type, as returned by {@link Machines#init(MachineType)}. Use {@link
+ * #refFor} to address one of them. This class is thread-safe.
  *
- * @param <S> type of the state
+ * @param <E> the type of the events
+ * @param <S> the type of the state
  */
 public final class MachineSet<E, S> {
   static {
@@ -54,35 +56,43 @@ public final class MachineSet<E, S> {
   }
 
   /**
-   * Returns a machine. Each ID has one, which has the empty state until its first event. Its calls
-   * time out after {@code tidemark.client.api-timeout}.
+   * Returns a reference to the state machine with the given ID. State machines need not be created:
+   * each has the empty state until its first event. Requests time out after {@code
+   * tidemark.client.api-timeout}, which is 60 seconds by default.
    *
-   * @param id 1 to 1,000 characters
+   * @param id 1 to 1,000 characters of well-formed Unicode, without U+0000
+   * @throws IllegalArgumentException if the ID is invalid
    */
   public MachineRef<S> refFor(String id) {
     return new MachineRef<>(calls, MachineCall.checked("machine ID", id), timeout);
   }
 
-  /** Emits all IDs of a list; see {@link #list(String, String, String)}. */
+  /**
+   * Emits all IDs in a list, with the guarantees and failures of {@link #list(String, String,
+   * String)}.
+   */
   @ApiMayChange
   public Source<String, NotUsed> list(String name) {
     return list(name, "", "");
   }
 
   /**
-   * Emits the IDs of the machines in a {@link MachineType#withList list}, in the order of {@link
-   * String#compareTo}. It reads pages as the stream demands them, and loads no machine. Each page
-   * is linearizable for its partition, but the whole is no snapshot. It emits each ID at most once,
-   * and misses none that stays in the list meanwhile.
+   * Emits the IDs of the state machines in a {@linkplain MachineType#withList list}, sorted by
+   * {@link String#compareTo}. The source reads pages on demand and loads no state.
    *
-   * <p>Each page waits up to {@code tidemark.client.api-timeout} for a leader, or for the list's
-   * fill. Then the stream fails with {@link MachineException}. It fails at once if a leader's code
-   * lacks the list, or if its fill fails.
+   * <p>Each page is linearizable for its partition, but the result as a whole is not a snapshot.
+   * Every ID is emitted at most once, and no ID is missed that remains in the list while the source
+   * runs.
    *
-   * @param prefix only IDs that begin with it; null or empty for all
-   * @param afterId only IDs above it, such as the last one of an earlier call; null or empty for
-   *     all
-   * @throws IllegalArgumentException when the type has no such list, or a text could be no ID
+   * <p>Each page waits up to {@code tidemark.client.api-timeout} for a leader, or for a new list to
+   * be built. After that, the source fails with a {@link MachineException}. It fails immediately if
+   * a leader's release does not declare the list or cannot build it.
+   *
+   * @param name the name under which the list was declared
+   * @param prefix selects the IDs that start with it; null or empty selects all
+   * @param afterId selects the IDs that sort after it, for pagination; null or empty selects all
+   * @throws IllegalArgumentException if the type has no such list, or a non-empty {@code prefix} or
+   *     {@code afterId} is not a valid ID
    */
   @ApiMayChange
   public Source<String, NotUsed> list(
@@ -101,14 +111,17 @@ public final class MachineSet<E, S> {
   }
 
   /**
-   * Reads a record of the type's topic. The key of an event is its machine's ID in UTF-8.
+   * Decodes a record that you have read from the type's {@linkplain MachineType#topic topic}. The
+   * key of an event's record is the state machine's ID in UTF-8.
    *
-   * @return empty for the other records, such as snapshots, timers and sessions
-   * @throws IllegalArgumentException when the type does not know the event, or cannot read it
-   * @throws MachineException with {@code OFFSET_OUT_OF_RANGE} when compaction has removed records
-   *     next to this one, which the reader has not seen. They may have been events. This happens
-   *     only to a reader that is further behind than {@link MachineType#withEventRetention the
-   *     retention}, and only Tidemark's own consumers and readers notice it
+   * @param value the record's value, which is null for a tombstone
+   * @param headers the record's headers
+   * @return the event, or empty if the record holds something else, such as a snapshot or a timer
+   * @throws IllegalArgumentException if the type does not know the event or cannot deserialize it
+   * @throws MachineException with {@code OFFSET_OUT_OF_RANGE} if compaction has removed adjacent
+   *     records that the reader has not seen, which may have been events. This happens only if the
+   *     reader lags by more than the {@linkplain MachineType#withEventRetention event retention},
+   *     and only Tidemark's own consumers and readers detect it
    */
   public Optional<E> eventOf(@Nullable ByteBuffer value, List<Header> headers) {
     String gap = CompactionGapHeader.textIn(headers);
@@ -122,7 +135,10 @@ public final class MachineSet<E, S> {
     return eventOfIgnoringGaps(value, headers);
   }
 
-  /** Like {@link #eventOf}, for a reader that accepts gaps. */
+  /**
+   * Like {@link #eventOf}, but does not throw if compaction has removed records that the reader has
+   * not seen.
+   */
   @SuppressWarnings("unchecked") // Only classes that were registered with onEvent are decoded.
   public Optional<E> eventOfIgnoringGaps(@Nullable ByteBuffer value, List<Header> headers) {
     return Optional.ofNullable(MachineRecords.eventOf(value, headers))

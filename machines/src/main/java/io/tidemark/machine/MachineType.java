@@ -14,8 +14,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A type of replicated state machine: an empty state, and handlers for commands, queries and
- * events. Immutable: each method returns a new type.
+ * Defines a type of replicated state machine by its empty state and its handlers for commands,
+ * queries and events. Instances are immutable, so each {@code on} and {@code with} method returns a
+ * new type. Keep the result in a constant, and pass it to {@link Machines#init(MachineType)}.
  *
  * <pre>{@code
  * MachineType.<Added, Long>of("counter", 0L)
@@ -25,16 +26,20 @@ import org.jspecify.annotations.Nullable;
  *     .onEvent(Added.class, (sum, added) -> sum + added.n());
  * }</pre>
  *
- * <p>States must be immutable, and event handlers deterministic. A machine whose state equals the
- * empty state takes no space.
+ * <p>States must be immutable, and event handlers must be deterministic. A state machine whose
+ * state equals the empty state takes up no space, so returning to that state deletes it.
  *
- * <p>A class with a binding in Akka's serialization uses that serializer. All others are stored as
- * JSON. A value comes back as it was, or is refused. Code refuses data that it does not fully
- * understand, so declare each change of a class {@link #withSchemaChange with a migration}. A
- * handler for a sealed interface gets all of its classes.
+ * <p>A handler is registered for a concrete class, or for a sealed interface and thereby all its
+ * implementations. Registering a second handler for a class, or a handler for an abstract type that
+ * is not sealed, throws an {@link IllegalArgumentException}.
  *
- * @param <E> type of the events
- * @param <S> type of the state
+ * <p>Classes with a binding in Akka's serialization use that serializer, and all others are stored
+ * as JSON. Serialization is strict: Tidemark rejects values that would not be read back unchanged,
+ * and stored data that the code does not fully understand. Declare every change to a stored class
+ * with {@link #withSchemaChange}.
+ *
+ * @param <E> the type of the events
+ * @param <S> the type of the state
  */
 public final class MachineType<E, S> extends ReceiverType<S> {
   private static final int MAX_NAME_LENGTH = 200;
@@ -69,10 +74,12 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   /**
    * Creates a type without handlers.
    *
-   * @param name 1 to 200 of a-z, A-Z, 0-9, '.', '_' and '-'
-   * @param empty the state of each machine before its first event
-   * @param <E> type of the events
-   * @param <S> type of the state
+   * @param name identifies the type in the cluster, with 1 to 200 ASCII letters, digits, dots,
+   *     underscores or hyphens
+   * @param empty the state of every state machine before its first event; not null
+   * @param <E> the type of the events
+   * @param <S> the type of the state
+   * @throws IllegalArgumentException if the name is invalid
    */
   public static <E, S> MachineType<E, S> of(String name, S empty) {
     if (TopicName.problemOf(name) != null || name.length() > MAX_NAME_LENGTH) {
@@ -89,10 +96,11 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /**
-   * Adds the handler of a command.
+   * Adds the handler for a class of commands. {@link CommandHandler} describes what a handler may
+   * do.
    *
-   * @param <R> type of the reply
-   * @param <C> type of the command
+   * @param <R> the type of the reply
+   * @param <C> the type of the command
    */
   public <R, C extends Command<? super S, R>> MachineType<E, S> onCommand(
       Class<C> type, CommandHandler<E, S, C, R> handler) {
@@ -101,11 +109,12 @@ public final class MachineType<E, S> extends ReceiverType<S> {
 
   /**
    * Adds the handler for the results of a class of {@linkplain Effect.Builder#send messages} or
-   * {@linkplain Effect.Builder#call calls}. A request that was sent without such a handler has no
-   * result. Keep the handler while requests are pending; otherwise they are parked.
+   * {@linkplain Effect.Builder#call external calls}. If a request is sent while the type has no
+   * such handler, its result is discarded. Do not remove a handler while requests are pending, or
+   * their results will be {@linkplain ParkedWork parked}.
    *
-   * @param <R> type of the result
-   * @param <C> type of the command or the call
+   * @param <R> the type of the result
+   * @param <C> the type of the command or the call
    */
   @ApiMayChange
   public <R, C extends Request<R>> MachineType<E, S> onResult(
@@ -114,10 +123,11 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /**
-   * Adds the handler of a query. It runs on any replica, with a committed state.
+   * Adds the handler for a class of queries. The handler may run on any replica and sees only
+   * committed state. If it throws, only that query fails.
    *
-   * @param <R> type of the answer
-   * @param <Q> type of the query
+   * @param <R> the type of the answer
+   * @param <Q> the type of the query
    */
   public <R, Q extends Query<? super S, R>> MachineType<E, S> onQuery(
       Class<Q> type, BiFunction<S, Q, R> handler) {
@@ -125,27 +135,30 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /**
-   * Adds the handler of an event, which returns the next state. It runs on each replica, and must
-   * give the same result everywhere: no clock, no randomness, no I/O.
+   * Adds the handler for a class of events, which returns the next state and never null. The
+   * handler runs on every replica and again during recovery, so it must always give the same
+   * result. It must not use a clock, randomness or I/O.
    *
-   * @param <T> type of the event
+   * @param <T> the type of the event
    */
   public <T extends E> MachineType<E, S> onEvent(Class<T> type, BiFunction<S, T, S> handler) {
     return with(handlers.onEvent(type, handler));
   }
 
   /**
-   * Declares a list of the machines whose state meets a condition; see {@link
-   * MachineSet#list(String, String, String)}. An entry commits with its machine's events. A machine
-   * with the empty state is in no list. Each replica keeps the listed IDs in its heap.
+   * Declares a list of the IDs of all state machines whose state meets a condition, such as open
+   * orders. Read it with {@link MachineSet#list(String, String, String)}. A change to the list is
+   * committed atomically with the events that cause it. State machines with the empty state are
+   * never listed. Every replica keeps the listed IDs on its heap.
    *
-   * <p>Raise the {@link #withVersion version} when you add a list or change its condition. The
-   * leaders fill a new list in the background when all replicas have that version. After each
-   * change of the version, they check all entries, and readers wait. Code without the list removes
-   * it.
+   * <p>Raise the {@linkplain #withVersion version} when you add a list or change its condition.
+   * Once all replicas run that version, the leaders build the list in the background. They recheck
+   * all entries after every version change, and readers wait until they have finished. Deploying a
+   * release without the declaration removes the list.
    *
-   * @param list its name, of 1 to 1,000 characters
-   * @param condition may use only the state: no clock, no I/O. If it throws, the command fails
+   * @param list the list's name, of 1 to 1,000 characters
+   * @param condition must depend only on the state. If it throws, the command fails
+   * @throws IllegalArgumentException if the name is invalid or already declared
    */
   @ApiMayChange
   public MachineType<E, S> withList(String list, Predicate<? super S> condition) {
@@ -153,10 +166,14 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /**
-   * Spreads the machines over this many partitions; 3 by default. Each has one leader and one
-   * thread. The number, at most 1,000, is fixed when the type first starts in a cluster. With
-   * another number, {@link Machines#init} fails. If the node has not joined its cluster yet, its
-   * calls fail instead.
+   * Sets the number of partitions over which the state machines are spread. Each partition runs one
+   * command at a time on its leader, so this number limits parallelism.
+   *
+   * <p>The number is fixed when the type first starts in a cluster. If you change it later, {@link
+   * Machines#init} throws or, if the node has not yet joined the cluster, its requests fail.
+   *
+   * @param partitions from 1 to 1,000; the default is 3
+   * @throws IllegalArgumentException if the number is out of range
    */
   public MachineType<E, S> withPartitions(int partitions) {
     requireAtLeast(1, partitions, "partitions");
@@ -169,10 +186,14 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /**
-   * Keeps events in the type's topic for at least this time, for its readers. By default, a
-   * snapshot may replace them at once. A longer time applies when the first node starts with it. A
-   * shorter one needs a higher {@link #withVersion version}, and applies when all nodes have
-   * started with it. So a roll-back deletes nothing.
+   * Keeps events in the type's topic for at least the given time, so that consumers can read them.
+   * By default, a snapshot may replace events immediately.
+   *
+   * <p>A longer retention takes effect as soon as one node starts with it. A shorter retention
+   * requires a higher {@linkplain #withVersion version} and takes effect once all nodes have
+   * started with it, so that a rollback cannot delete events by accident.
+   *
+   * @throws IllegalArgumentException if the retention is negative
    */
   public MachineType<E, S> withEventRetention(Duration retention) {
     requireAtLeast(0, retention.toMillis(), "event retention in ms");
@@ -180,8 +201,11 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /**
-   * Keeps at most this many machines of each partition in the heap. By default, only {@code
-   * tidemark.memory} limits them. Idle ones leave it, and are read from the log at their next call.
+   * Limits how many state machines of each partition stay in memory. Idle state machines beyond the
+   * limit are passivated, and are loaded from the log at their next request. By default, only the
+   * {@code tidemark.memory} settings limit their number.
+   *
+   * @throws IllegalArgumentException if the number is less than 1
    */
   public MachineType<E, S> withMaxInMemory(int machines) {
     requireAtLeast(1, machines, "machines in memory");
@@ -189,8 +213,11 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /**
-   * Keeps the replies of idempotency keys for this time; a day by default. The time does not count
-   * while all replicas are down. It changes as {@link #withEventRetention} does.
+   * Sets how long idempotency keys and their replies are remembered. The default is one day, and
+   * time during which all replicas are down does not count. A change takes effect as described for
+   * {@link #withEventRetention}.
+   *
+   * @throws IllegalArgumentException if the retention is less than 1 ms
    */
   public MachineType<E, S> withIdempotencyRetention(Duration retention) {
     requireAtLeast(1, retention.toMillis(), "idempotency retention in ms");
@@ -198,8 +225,11 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /**
-   * Sets the version of this code; 1 by default. Raise it when you add an event, and see {@link
-   * Effects#version}.
+   * Sets the version of this type's code, which is 1 by default. Raise it when you add a class of
+   * event, and use {@link Effects#version} to find out when all replicas can apply that event.
+   *
+   * @throws IllegalArgumentException if the version is less than 1, or less than that of a declared
+   *     schema change
    */
   public MachineType<E, S> withVersion(int version) {
     requireAtLeast(handlers.changes().version(), version, "version");
@@ -207,8 +237,10 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /**
-   * Declares changes of the classes or of the empty state, and raises the {@link #withVersion
-   * version} to the migration's. Declare the oldest migration first.
+   * Declares changes to stored classes or to the empty state, and raises the {@linkplain
+   * #withVersion version} to at least that of the change.
+   *
+   * @throws IllegalArgumentException if the changes are not declared from oldest to newest
    */
   public MachineType<E, S> withSchemaChange(SchemaChange change) {
     return with(handlers.with(change)).withVersion(Math.max(settings.version(), change.version));
@@ -221,13 +253,16 @@ public final class MachineType<E, S> extends ReceiverType<S> {
     }
   }
 
-  /** The name that was given to {@link #of}. */
+  /** Returns the name that was passed to {@link #of}. */
   @Override
   public String name() {
     return name;
   }
 
-  /** The topic with the events of this type. ACLs name it: WRITE for commands, READ for queries. */
+  /**
+   * Returns the name of the topic that stores this type's events. If ACLs are enabled, commands
+   * require {@code WRITE} permission on this topic, and queries require {@code READ}.
+   */
   public String topic() {
     return TopicName.MACHINES + name;
   }

@@ -37,7 +37,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * The entry point for replicated state machines. Thread-safe.
+ * The entry point for replicated state machines. Use {@link #get} on the nodes of a cluster, and
+ * {@link #connect} in an application outside it. This class is thread-safe, and lives until its
+ * actor system terminates.
  *
  * <pre>{@code
  * MachineRef<Long> visits = Machines.get(system).init(COUNTER).refFor("visits");
@@ -94,7 +96,10 @@ public final class Machines implements Extension {
     this.timeout = system.settings().config().getDuration("tidemark.client.api-timeout");
   }
 
-  /** The machines of this system's node. It starts the node, as {@link Tidemark#get} does. */
+  /**
+   * Returns the instance for a classic or typed actor system. Like {@link Tidemark#get}, it starts
+   * the system's Tidemark node if necessary.
+   */
   public static Machines get(ClassicActorSystemProvider system) {
     ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
     Tidemark.get(typed);
@@ -102,12 +107,15 @@ public final class Machines implements Extension {
   }
 
   /**
-   * Calls machines from outside of the cluster, through the brokers' client ports. The actor system
-   * needs no remoting, and runs no machines. ACLs on {@link MachineType#topic} apply. Keep the
-   * result: each one has connections and sessions of its own, until the system ends.
+   * Creates a client that sends requests to state machines from outside the cluster, through the
+   * brokers' client ports. The actor system needs no remoting and hosts no state machines. The ACLs
+   * on {@link MachineType#topic} apply.
    *
-   * @param bootstrap {@code host:port} of the client ports of some brokers; at least one
-   * @throws IllegalArgumentException when an address or a setting is wrong
+   * <p>Create one client and share it, because each has its own connections and sessions until the
+   * actor system terminates.
+   *
+   * @param bootstrap the client ports of one or more brokers, as {@code host:port}
+   * @throws IllegalArgumentException if an address or a setting is invalid
    */
   public static Machines connect(ClassicActorSystemProvider system, List<String> bootstrap) {
     ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
@@ -122,26 +130,32 @@ public final class Machines implements Extension {
   }
 
   /**
-   * Starts a type on this node, and creates its topic unless it exists. Call it on each node at
-   * each start. It returns at once, also while other nodes are down: calls wait until their machine
-   * has a leader. After {@link #connect}, it only prepares calls.
+   * Starts a state machine type on this node, and creates its topic if necessary. Call it on every
+   * node during startup, as you do for Cluster Sharding. It returns immediately, even while other
+   * nodes are down, and requests wait until their partition has a leader. On a client from {@link
+   * #connect}, it only prepares for sending requests.
    *
-   * <p>A new topic gets three replicas. It gets fewer, and the nodes warn of it later, if the
-   * cluster has fewer voters and fewer registered nodes at that moment.
+   * <p>A new topic has three replicas. If the cluster has fewer than three voters and fewer than
+   * three registered nodes at that moment, the topic gets fewer replicas, and the nodes warn about
+   * this later.
    *
-   * @throws IllegalArgumentException when another type with the same name was started here, a
-   *     declared class or the empty state cannot be stored, or a migration does not fit its class;
-   *     also for {@link MachineType#withPartitions changed partitions}
+   * @return the type's state machines; repeated calls with the same type instance return the same
+   *     set
+   * @throws IllegalArgumentException if another type with the same name was started here, a
+   *     declared class or the empty state cannot be serialized, a schema change does not match its
+   *     class, or the {@linkplain MachineType#withPartitions number of partitions} has changed
    */
   public <E, S> MachineSet<E, S> init(MachineType<E, S> type) {
     return init(type, ExternalCalls.none());
   }
 
   /**
-   * Like {@link #init(MachineType)}, for a type that makes calls to the outside. Afterwards, that
-   * method returns the same set.
+   * Like {@link #init(MachineType)}, for a type that makes external calls. Afterwards, you can use
+   * either method to obtain the same set.
    *
-   * @throws IllegalArgumentException also when the type was started here with other functions
+   * @param calls the functions that perform the type's external calls on this node
+   * @throws IllegalArgumentException also if the type was already started here without these
+   *     functions
    */
   @SuppressWarnings("unchecked") // The set is that of this very type.
   @ApiMayChange
@@ -163,9 +177,10 @@ public final class Machines implements Extension {
   }
 
   /**
-   * Lists, retries and discards a type's failing timers. The caller need not run or know the type.
+   * Returns access to a type's failing timers, messages and external calls. The caller does not
+   * need the type's classes.
    *
-   * @param type the type's name
+   * @param type the name of the state machine type
    */
   public ParkedWork parkedWork(String type) {
     return new ParkedWork(type, clients.apply(TopicName.MACHINES + type)::call, timeout);

@@ -18,16 +18,17 @@ import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 
 /**
- * The timers of one type whose commands have failed. The leader retries each after a second, then
- * less often, and at least once a minute. Each new leader retries it at once. It stays until it
- * succeeds, its machine cancels or replaces it, or you discard it.
+ * Lists, retries and discards the parked work of one state machine type. Obtain it from {@link
+ * Machines#parkedWork}.
  *
- * <p>Failing calls, results and received messages are stored as timers, so this covers them, too.
- * Their keys begin with {@code tidemark.call.} or {@code tidemark.message.}. If you discard one, no
- * machine gets its result.
+ * <p>When a timer, a received message, an external call or a result handler fails, there is no
+ * caller to report the failure to. Tidemark therefore <em>parks</em> the work: it stays in the log,
+ * and the leader retries it with a backoff that grows from a second to a minute. A new leader
+ * retries it immediately. The work remains until it succeeds, its state machine cancels or replaces
+ * it, or you discard it.
  *
- * <p>Thread-safe. Calls fail with {@link MachineException}, at the latest after {@code
- * tidemark.client.api-timeout}.
+ * <p>This class is thread-safe. Its stages fail with a {@link MachineException}, for example when a
+ * partition does not answer within {@code tidemark.client.api-timeout}.
  */
 public final class ParkedWork {
   private record Item(String machineId, String key, String command, long attempts, String reason)
@@ -42,8 +43,9 @@ public final class ParkedWork {
   }
 
   /**
-   * Asks each partition's leader for its parked timers, the oldest first. A partition lists at most
-   * 1,000, and fewer if their reasons are long. Later ones appear when those have ended.
+   * Lists the parked work partition by partition, with each partition's oldest item first. A
+   * partition reports at most 1,000 items, and fewer if their failure reasons are long. Further
+   * items appear once earlier ones are resolved.
    */
   public CompletionStage<List<ParkedWorkItem>> list() {
     return callEach(Operation.LIST_PARKED, "", 0, new ArrayList<>())
@@ -60,12 +62,15 @@ public final class ParkedWork {
   }
 
   /**
-   * Removes this type's pending messages and results to a type that was removed, or has never
-   * started. Their senders get no results. It fails if that type exists. After another failure,
-   * some may be gone; repeat it then.
+   * Discards this type's pending messages and results that are addressed to a type that was removed
+   * or never started. The senders receive no results.
    *
-   * @param receiver the name of that type
-   * @return their number
+   * <p>The stage fails if the receiving type exists. After any other failure, only some messages
+   * may have been discarded, and it is safe to call this method again.
+   *
+   * @param receiver the name of the receiving type
+   * @return the number of discarded messages and results
+   * @throws IllegalArgumentException if the name does not have 1 to 1,000 characters
    */
   @ApiMayChange
   public CompletionStage<Long> discardMessagesTo(String receiver) {
@@ -93,19 +98,24 @@ public final class ParkedWork {
   }
 
   /**
-   * Starts a parked timer's next attempt now, and does not wait for its result.
+   * Starts the next attempt of a parked item now, without waiting for its result.
    *
-   * @return false if the machine has no such timer, or it is neither parked nor due
+   * @param key the item's {@link ParkedWorkItem#key}
+   * @return false if the state machine has no such item, or the item is neither parked nor due
+   * @throws IllegalArgumentException if the ID or the key does not have 1 to 1,000 characters
    */
   public CompletionStage<Boolean> retry(String machineId, String key) {
     return change(Operation.RETRY_TIMER, machineId, key);
   }
 
   /**
-   * Removes a parked timer for good. Its command never runs.
+   * Permanently removes a parked item, so that it is not attempted again. If it is a message or an
+   * external call, no state machine receives its result.
    *
-   * @param key as {@link #list} shows it
-   * @return false if the machine has no such timer, or it has not failed on the current leader
+   * @param key the item's {@link ParkedWorkItem#key}
+   * @return false if the state machine has no such item, or the item has not failed on the current
+   *     leader
+   * @throws IllegalArgumentException if the ID or the key does not have 1 to 1,000 characters
    */
   public CompletionStage<Boolean> discard(String machineId, String key) {
     return change(Operation.DISCARD_TIMER, machineId, key);

@@ -2,16 +2,28 @@ package io.tidemark.machine;
 
 import akka.annotation.DoNotInherit;
 
-/** A timer whose command has failed. See {@code ParkedWork}. */
+/**
+ * A timer, message, external call or result that has failed and is being retried, as reported by
+ * {@link ParkedWork#list}. Do not implement this interface, because later releases may add methods.
+ */
 @DoNotInherit
 public interface ParkedWorkItem {
+  /** Returns the ID of the state machine to which the work belongs. */
   String machineId();
 
+  /**
+   * Returns the key with which to retry or discard the item. A timer has the key with which it was
+   * started. Other items have generated keys that start with {@code tidemark.call.} or {@code
+   * tidemark.message.}.
+   */
   String key();
 
+  /** Returns the type name under which the failing command is stored. */
   String command();
 
+  /** Returns how often the work has failed on the current leader, which is at least once. */
   long attempts();
 
+  /** Returns a human-readable description of the latest failure. */
   String reason();
 }

@@ -5,16 +5,16 @@ import io.tidemark.machine.internal.CodecContext;
 import io.tidemark.machine.internal.MachineTypeLogic;
 
 /**
- * A {@link MachineType} as the target of {@link Effect.Builder#send}. Its state decides which
- * commands it takes.
+ * A {@link MachineType} in its role as the target of {@link Effect.Builder#send}. The state type
+ * determines which commands the target accepts.
  *
- * @param <S> type of the state
+ * @param <S> the type of the state
  */
 @ApiMayChange
 public abstract sealed class ReceiverType<S> permits MachineType {
   ReceiverType() {}
 
-  /** The name of the machine type. */
+  /** Returns the name of the state machine type. */
   public abstract String name();
 
   abstract MachineTypeLogic<S> logic(CodecContext codec);

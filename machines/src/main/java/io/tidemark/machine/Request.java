@@ -1,9 +1,10 @@
 package io.tidemark.machine;
 
 /**
- * A {@link Command} or a {@link ExternalCall}, whose result a machine can get with {@link
- * MachineType#onResult}. Implement one of those two.
+ * The common supertype of {@link Command} and {@link ExternalCall}, whose results a state machine
+ * can handle with {@link MachineType#onResult}. Implement one of those two interfaces rather than
+ * this one.
  *
- * @param <R> type of the result
+ * @param <R> the type of the result
  */
 public interface Request<R> {}

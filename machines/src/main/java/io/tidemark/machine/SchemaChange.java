@@ -8,7 +8,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says how the classes of a machine differ from those of the version before. Immutable.
+ * Declares how the stored classes of a state machine type differ from those of the previous version
+ * (schema evolution). Instances are immutable, so each method returns a new change with one more
+ * step.
  *
  * <pre>{@code
  * type.withSchemaChange(
@@ -17,16 +19,18 @@ import org.jspecify.annotations.Nullable;
  *         .addField(Account.class, "points", 0L));
  * }</pre>
  *
- * <p>A step applies wherever its class occurs: in states, events, timers, commands, queries and
- * replies, at any depth. It names today's class, and the fields as they were at that step.
+ * <p>A step applies wherever its class occurs, at any depth in states, events, timers, commands,
+ * queries and replies. It refers to the current class, but uses the field names that were valid at
+ * that step.
  *
- * <p>Each step works in both directions, and each value is written in the oldest version that holds
- * it without loss. So older code still reads it, in a rolling deployment and after a roll-back. For
- * the same reason, a migration stays in the code for good.
+ * <p>Steps work in both directions, and Tidemark writes the old format as long as no information is
+ * lost. In the example, an account with 0 points is still stored as version 1, so the old release
+ * can read it during a rolling deployment or after a rollback. Because old formats remain in use,
+ * never remove a schema change from your code.
  *
- * <p>{@code Machines.init} refuses a step that does not fit its class. It also refuses steps
- * without which older data would be read as other values. So a field with a new unit or meaning
- * needs a new name.
+ * <p>{@link Machines#init} rejects a step that does not match its class. It also rejects steps
+ * whose absence would make code silently misread the data. For that reason, a field whose unit or
+ * meaning changes needs a new name.
  */
 public final class SchemaChange {
   static {
@@ -42,9 +46,11 @@ public final class SchemaChange {
   }
 
   /**
-   * A migration without steps.
+   * Returns a change without any steps.
    *
-   * @param version from 2, and higher than that of each deployed release
+   * @param version the version that introduces the change, which must be higher than that of every
+   *     deployed release
+   * @throws IllegalArgumentException if the version is less than 2
    */
   public static SchemaChange toVersion(int version) {
     if (version < 2) {
@@ -55,24 +61,26 @@ public final class SchemaChange {
   }
 
   /**
-   * Adds a field. Older code refuses a value in which it differs from the initial value.
+   * Declares a new field. Older releases reject a value in which the field differs from its initial
+   * value.
    *
-   * @param initial its value in older data; immutable
+   * @param initial the immutable value, possibly null, that the field has when older data is read
    */
   public SchemaChange addField(Class<?> type, String name, @Nullable Object initial) {
     return with(new SchemaChangeStep.AddedField(version, type, name, initial));
   }
 
-  /** Renames a field, or a constant of an enum. */
+  /** Declares that a field of the given class, or a constant of the given enum, was renamed. */
   public SchemaChange renameField(Class<?> type, String from, String to) {
     return with(new SchemaChangeStep.RenamedField(version, type, from, to));
   }
 
   /**
-   * Removes a field, and drops its stored values.
+   * Declares that a field was removed. Its stored values are ignored.
    *
    * @param declared the type that the field had
-   * @param substitute older code reads this value instead. For a generic type, it is empty or null
+   * @param substitute the value that older releases read for the field. For a generic type, it must
+   *     be empty or null
    */
   public SchemaChange removeField(
       Class<?> type, String name, Class<?> declared, @Nullable Object substitute) {
@@ -80,10 +88,14 @@ public final class SchemaChange {
   }
 
   /**
-   * Renames a class. A move needs this step only for a class that no type declares, such as one in
-   * a field of type {@code Object}, or an element of a state that is itself a collection.
+   * Declares that a class was renamed. Moving a class to another package requires this step only if
+   * the class is stored under its full name, because no declaration mentions it. Examples are a
+   * value in a field of type {@code Object}, and an element of a state that is itself a collection.
    *
-   * @param from its former simple name; for an undeclared class, its former {@link Class#getName}
+   * @param from the former simple name or, for such an undeclared class, the former {@link
+   *     Class#getName}
+   * @param to the current class
+   * @throws IllegalArgumentException if {@code from} is not a class name
    */
   public SchemaChange renameClass(String from, Class<?> to) {
     if (!from.matches("[\\p{javaJavaIdentifierPart}.]+")) {
@@ -93,12 +105,15 @@ public final class SchemaChange {
   }
 
   /**
-   * Makes any other change, such as another type or unit of a field. Both functions must be
-   * deterministic.
+   * Declares any other change, such as a new type or unit of a field, with two deterministic
+   * conversion functions.
    *
-   * @param from a copy of the former class, with any name. Earlier steps name it from now on
-   * @param down creates the value for older code. If it throws, or {@code up} does not restore the
-   *     value from its result, older code refuses that value
+   * @param from a copy of the former class under any name. Earlier steps must refer to this copy
+   *     from now on
+   * @param to the current class
+   * @param up converts a value of the former class to the current class
+   * @param down converts a value for older releases. If it throws, or if {@code up} does not
+   *     restore the original from its result, older releases reject that value
    * @param <A> the former class
    * @param <B> today's class
    */
@@ -111,14 +126,16 @@ public final class SchemaChange {
   }
 
   /**
-   * Gives new machines another empty state. Existing machines keep their states. A machine that has
-   * returned to the former empty state was deleted, so it counts as new.
+   * Declares that new state machines start with a different empty state. Existing state machines
+   * keep their states. One that had returned to the former empty state was deleted, so it counts as
+   * new.
    *
-   * <p>A machine that returns to the new empty state is deleted only when all replicas have a later
-   * version than this one. Before that, it loses its events, but keeps its ID and that state for a
-   * roll-back. So raise the version again in the next release; the IDs then leave within a day.
+   * <p>A state machine that returns to the new empty state is deleted only once all replicas run a
+   * version later than this change. Until then, its events are removed, but its ID and state are
+   * kept in case of a rollback. Raise the version again in the next release, and these IDs are
+   * removed within a day.
    *
-   * @param former the former empty state, in today's classes
+   * @param former the former empty state, expressed with the current classes
    */
   public SchemaChange changeEmptyState(Object former) {
     return with(new SchemaChangeStep.EmptyState(version, former.getClass(), former));

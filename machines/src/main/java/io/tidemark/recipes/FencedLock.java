@@ -10,13 +10,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * One claim to a lock. It waits, holds the lock, and ends; it never holds the lock a second time.
- * It renews itself until it is released, or its actor system shuts down. Thread-safe. Callbacks of
- * its stages may block.
+ * One claim to a lock from {@link Locks}. A claim waits in the lock's queue, holds the lock, and
+ * ends. It never holds the lock a second time. The claim is renewed automatically until you release
+ * it or its actor system shuts down.
  *
- * <p>A holder can pause between {@link #isHeld} and its next step, and lose the lock meanwhile. So
- * send the fencing token with each write, and let the resource reject a token below the highest one
- * that it has seen.
+ * <p>A process can pause just after {@link #isHeld} has returned true, for example for garbage
+ * collection, and lose the lock in the meantime. To be safe, send the {@linkplain #token fencing
+ * token} with every write, and have the protected resource reject tokens below the highest that it
+ * has seen.
+ *
+ * <p>This class is thread-safe, and callbacks of its stages may block.
  */
 public final class FencedLock {
   private final String name;
@@ -46,22 +49,24 @@ public final class FencedLock {
   }
 
   /**
-   * Completes with the fencing token when this claim gets the lock. It waits through outages. It
-   * fails with a {@link CancellationException} as its cause if the claim ends first, and with a
-   * {@link io.tidemark.machine.MachineException} if the lock rejects the claim.
+   * Returns a stage that completes with the fencing token when this claim obtains the lock. It has
+   * no timeout and keeps waiting during outages. It fails with a {@link CancellationException} as
+   * its cause if the claim ends first, and with a {@link io.tidemark.machine.MachineException} if
+   * the lock rejects the claim.
    *
-   * <p>The claim ends if this stage, or one that depends on it, is cancelled or times out before
-   * the grant. After a timed {@code get} on this stage itself, you can wait again; a grant that
-   * nobody takes is not renewed.
+   * <p>If this stage or a dependent stage is cancelled or times out before the lock is granted, the
+   * claim ends. The exception is a timed {@code get} on this stage itself, after which you may wait
+   * again. If you do not, a lock that is granted later is not renewed.
    */
   public CompletionStage<Long> granted() {
     return awaited(pool.deliver(granted.copy()));
   }
 
   /**
-   * The fencing token. It is positive, and higher than that of each earlier holder of this lock.
+   * Returns the fencing token, which is positive and higher than the token of every earlier holder
+   * of this lock.
    *
-   * @throws IllegalStateException when the lock was never granted to this claim
+   * @throws IllegalStateException if the lock has not been granted to this claim
    */
   public long token() {
     isAbandoned.set(false);
@@ -71,26 +76,30 @@ public final class FencedLock {
     return token;
   }
 
-  /** Returns true if no other claim can hold the lock now. It reads only the local clock. */
+  /**
+   * Returns true if this claim has been granted and has neither expired nor been released. The
+   * check reads only the local monotonic clock and sends no request.
+   */
   public boolean isHeld() {
     isAbandoned.set(false);
     return !releaseWanted.isDone() && now() < heldUntil;
   }
 
   /**
-   * Completes when the claim has ended: it was released, rejected, or not renewed in time. It
-   * completes on a thread of Tidemark, so that a busy application cannot delay it.
+   * Returns a stage that completes when the claim has been released, rejected, or not renewed in
+   * time. It completes on one of Tidemark's threads, so a busy application cannot delay it.
    */
   public CompletionStage<Done> ended() {
     return pool.urgent().deliver(ended);
   }
 
   /**
-   * Releases the lock, or the place in its queue. {@link #isHeld} is false immediately. You can
-   * call it again, and after the claim has ended. It has no effect on the lock of a job's run.
+   * Releases the lock or leaves its queue. {@link #isHeld} returns false immediately. You may call
+   * this method repeatedly, even after the claim has ended. It has no effect on the lock of a
+   * {@link ScheduledJob.Run}, which the job releases itself.
    *
-   * @return completes when others can get the lock. If it fails, the release is retried until the
-   *     claim expires
+   * @return a stage that completes when others can obtain the lock. If it fails for a temporary
+   *     reason, the release is retried in the background until the claim expires
    */
   public CompletionStage<Done> release() {
     return isOfRun ? CompletableFuture.completedFuture(Done.done()) : end();

@@ -24,12 +24,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs an actor on the one candidate that holds a lock. {@link Locks#holder} and {@link
- * Locks#watch} show the leader under the election's name.
+ * Runs an actor on whichever candidate currently holds a lock. The lock has the election's name, so
+ * {@link Locks#holder} and {@link Locks#watch} show the leader.
  *
- * <p>The actor is stopped when the lock is lost. It may still finish its current message then, so
- * it should use the lock's token. If it stops by itself, the next candidate leads. In both cases,
- * this node becomes a candidate again after a second. An orderly shutdown hands over immediately.
+ * <pre>{@code
+ * LeaderElection.start(
+ *     Locks.get(system), "importer", Duration.ofSeconds(10), lock -> Importer.create(lock.token()));
+ * }</pre>
+ *
+ * <p>The actor is stopped when the lock is lost. Because it may still be processing a message at
+ * that moment, it should protect its writes with the fencing token. If the actor stops by itself,
+ * the next candidate takes over. In both cases, this node becomes a candidate again after a second.
+ * A graceful shutdown hands over leadership immediately.
  */
 public final class LeaderElection {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderElection.class);
@@ -59,10 +65,12 @@ public final class LeaderElection {
   }
 
   /**
-   * Makes this actor system a candidate.
+   * Makes this actor system a candidate, and returns immediately.
    *
-   * @param timeToLive see {@link Locks#acquire}
-   * @param leader creates the actor for each term
+   * @param name the name of the election and its lock, of 1 to 1,000 characters
+   * @param timeToLive how long the others wait after a leader has crashed, from 100 ms to one day
+   * @param leader creates the actor's behavior each time this candidate is elected
+   * @throws IllegalArgumentException if the name or the time to live is invalid
    */
   public static LeaderElection start(
       Locks locks, String name, Duration timeToLive, Function<FencedLock, Behavior<?>> leader) {
@@ -85,7 +93,10 @@ public final class LeaderElection {
   }
 
   /**
-   * Leaves the election for good. Completes when the actor has stopped and the lock is released.
+   * Withdraws this candidate permanently. Calling it again has no further effect.
+   *
+   * @return a stage that completes when the actor has stopped and the lock has been released. It
+   *     also completes if the release fails, in which case the lock expires
    */
   public CompletionStage<Done> stop() {
     resigning.complete(Done.done());

@@ -30,9 +30,21 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Named locks for the whole cluster, with fencing tokens. Waiters get a lock in the order of their
- * arrival, and each lock takes 1,000 claims. Locks are not reentrant. Their topic is {@code
- * __machines.locks}. Thread-safe.
+ * Cluster-wide named locks with fencing tokens. This class is thread-safe.
+ *
+ * <pre>{@code
+ * FencedLock lock = Locks.get(system).acquire("report", Duration.ofSeconds(10));
+ * lock.granted()
+ *     .thenCompose(token -> storage.write(report, token))
+ *     .whenComplete((written, failure) -> lock.release());
+ * }</pre>
+ *
+ * <p>Locks are granted in order of arrival and are not reentrant. Each lock accepts up to 1,000
+ * claims at a time. The locks are stored in the topic {@code __machines.locks}.
+ *
+ * <p>A lock's name has 1 to 1,000 characters, and all methods throw an {@link
+ * IllegalArgumentException} for other names. If a request to the cluster fails, stages fail with a
+ * {@link io.tidemark.machine.MachineException}.
  */
 public final class Locks implements Extension {
   private static final Duration MIN_TIME_TO_LIVE = Duration.ofMillis(100);
@@ -82,15 +94,19 @@ public final class Locks implements Extension {
     this.owners = new OpenLockClaims(system, CoordinatedShutdown.PhaseClusterExitingDone());
   }
 
-  /** The locks of a node. Call it on each node at its start, because the nodes run the locks. */
+  /**
+   * Returns the locks for a node's actor system. Call it on every node during startup, even on
+   * nodes that acquire no locks, because the nodes host the locks' state.
+   */
   public static Locks get(ClassicActorSystemProvider system) {
     return ID.apply(Adapter.toTyped(system.classicSystem()));
   }
 
   /**
-   * The locks for a caller outside of the cluster. Create them once.
+   * Creates access to the locks for an application outside the cluster. Create one instance and
+   * share it.
    *
-   * @param machines from {@link Machines#connect}
+   * @param machines the result of {@link Machines#connect}
    */
   public static Locks of(ClassicActorSystemProvider system, Machines machines) {
     return new Locks(
@@ -100,12 +116,13 @@ public final class Locks implements Extension {
   }
 
   /**
-   * Joins the lock's queue, and returns immediately. Wait for {@link FencedLock#granted}, and call
-   * {@link FencedLock#release} in any case. An orderly stop releases the claim in Akka's phase
-   * {@code service-stop}.
+   * Joins the lock's queue and returns immediately. Wait for {@link FencedLock#granted}, and always
+   * call {@link FencedLock#release} afterwards. A graceful shutdown releases the claim in the
+   * {@code service-stop} phase of Coordinated Shutdown.
    *
-   * @param timeToLive from 100 ms to a day. If the holder dies, others wait this long. If no
-   *     renewal succeeds for nine tenths of it, the holder loses the lock
+   * @param timeToLive how long others must wait if the holder crashes, from 100 ms to one day. The
+   *     holder loses the lock if no renewal succeeds for 90% of this time
+   * @throws IllegalArgumentException if the time to live is out of range
    */
   public FencedLock acquire(String name, Duration timeToLive) {
     return claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), true, callers);
@@ -117,9 +134,11 @@ public final class Locks implements Extension {
   }
 
   /**
-   * Like {@link #acquire}, but returns nothing if another claim has the lock. The claim ends if you
-   * stop waiting, as with {@link FencedLock#granted}. It fails if answers take longer than the time
-   * to live.
+   * Like {@link #acquire}, but does not queue behind another holder. As with {@link
+   * FencedLock#granted}, the claim ends if you cancel the stage or let it time out. The stage fails
+   * if the cluster takes longer than the time to live to answer.
+   *
+   * @return the granted lock, or empty if another claim holds it
    */
   public CompletionStage<Optional<FencedLock>> tryAcquire(String name, Duration timeToLive) {
     FencedLock lock = claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), false, callers);
@@ -144,23 +163,35 @@ public final class Locks implements Extension {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /** Reads the lock's holder linearizably. It returns a dead holder until its time has passed. */
+  /**
+   * Reads the lock's holder linearizably. A holder that has crashed is reported until its time to
+   * live expires.
+   *
+   * @return the holder, or empty if the lock is free
+   */
   public CompletionStage<Optional<LockHolder>> holder(String name) {
     return locks.refFor(name).ask(new LockMachine.GetHead()).thenApply(Locks::holderOf);
   }
 
-  /** Emits the lock's holder, and then its changes. It may skip holders. */
+  /**
+   * Emits the lock's current holder and then each change, with an empty value while the lock is
+   * free. Holders that follow each other quickly may be skipped.
+   */
   public Source<Optional<LockHolder>, NotUsed> watch(String name) {
     return locks.refFor(name).watch(new LockMachine.GetHead()).map(Locks::holderOf);
   }
 
   /**
-   * Takes the lock from its holder, for an operator. The holder learns of it at its next renewal,
-   * within 5 s, and the next waiter then gets the lock. The lock of a silent holder passes on after
-   * at most 10 s. If its time to live is longer, that holder may still take the lock for its own,
-   * and only the fencing token stops it.
+   * Takes a lock away from its holder, for example when an operator finds that the holder is stuck.
+   * The holder notices within 5 seconds, at its next renewal, and the next waiter then obtains the
+   * lock.
    *
-   * @return the former holder, when it has lost the lock; empty if the lock was free
+   * <p>If the holder is unreachable, the lock passes on after at most 10 seconds. A holder with a
+   * longer time to live may then still believe that it has the lock, and only the fencing token
+   * protects your resource.
+   *
+   * @return a stage that completes with the former holder once it has lost the lock, or with an
+   *     empty value if the lock was free
    */
   public CompletionStage<Optional<LockHolder>> forceRelease(String name) {
     return pool.deliver(

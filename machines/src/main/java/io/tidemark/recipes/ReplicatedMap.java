@@ -21,14 +21,23 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A map with a copy on each replica. Each operation is linearizable, except {@link #getLocal} and
- * {@link #keys(String)}. Each key is a machine, so no operation spans two keys. Thread-safe.
+ * A durable, replicated map from strings to values. This class is thread-safe.
  *
- * <p>Stages fail with {@link io.tidemark.machine.MachineException}, and complete on the
- * application's threads. A value that the serializer or the deserializer rejects causes an {@link
- * IllegalArgumentException}.
+ * <pre>{@code
+ * ReplicatedMap<String> owners = ReplicatedMap.of(Machines.get(system), "owners", String.class);
+ * CompletionStage<OptionalLong> revision = owners.putIfAbsent("example.org", "Alice");
+ * }</pre>
  *
- * @param <V> type of the values; never null
+ * <p>All writes and {@link #get} are linearizable. Each key is a separate state machine, so there
+ * are no atomic operations on several keys.
+ *
+ * <p>Stages complete on the application's threads, and fail with a {@link
+ * io.tidemark.machine.MachineException} if the request fails. Methods throw an {@link
+ * IllegalArgumentException} if a key does not have 1 to 1,000 characters or a value cannot be
+ * serialized. If a stored value cannot be deserialized, the stage or stream fails with that
+ * exception.
+ *
+ * @param <V> the type of the values; never null
  */
 public final class ReplicatedMap<V> {
   private static final int PARTITIONS = 3;
@@ -50,11 +59,15 @@ public final class ReplicatedMap<V> {
   }
 
   /**
-   * Starts a map with three partitions, and with values in {@link StrictJsonSerializer}. Call it on
-   * each node.
+   * Starts a map with three partitions, whose values are stored as JSON under the same strict rules
+   * as the classes of a {@link MachineType}. Call it on every node during startup.
    *
-   * @param name the map's topic is {@code __machines.map.NAME}
-   * @param changes the changes of the values' classes, oldest first
+   * @param name 1 to 196 ASCII letters, digits, dots, underscores or hyphens. The map's topic is
+   *     {@code __machines.map.NAME}
+   * @param values the class of the values
+   * @param changes the schema changes of the values' classes, oldest first
+   * @throws IllegalArgumentException if the name is invalid, or the map exists with another number
+   *     of partitions
    */
   public static <V> ReplicatedMap<V> of(
       Machines machines, String name, Class<V> values, SchemaChange... changes) {
@@ -63,9 +76,10 @@ public final class ReplicatedMap<V> {
   }
 
   /**
-   * Starts a map. Call it on each node.
+   * Like {@link #of(Machines, String, Class, SchemaChange...)}, but with your own number of
+   * partitions and serialization.
    *
-   * @param partitions from 1; fixed when the map first starts in a cluster
+   * @param partitions from 1 to 1,000; fixed when the map first starts in a cluster
    */
   public static <V> ReplicatedMap<V> of(
       Machines machines,
@@ -78,63 +92,86 @@ public final class ReplicatedMap<V> {
     return new ReplicatedMap<>(machines.init(type), type.topic(), serializer, deserializer);
   }
 
-  /** The map's topic, which ACLs name: WRITE for changes, and READ for the rest. */
+  /**
+   * Returns the name of the map's topic. If ACLs are enabled, changes require {@code WRITE}
+   * permission on this topic, and reads require {@code READ}.
+   */
   public String topic() {
     return topic;
   }
 
-  /** Returns the value. It includes each write that any caller has completed. */
+  /**
+   * Reads a key's value, which is empty if the key is absent. The result reflects every write that
+   * has completed for any caller.
+   */
   public CompletionStage<Optional<Versioned<V>>> get(String key) {
     return keys.refFor(key).ask(new MapMachine.Get()).thenApply(it -> decode(key, it));
   }
 
-  /** Reads this node's copy. It may be old, but includes this node's completed writes. */
+  /**
+   * Like {@link #get}, but reads this node's replica if it has one. The result may be stale, but it
+   * reflects this node's completed writes.
+   */
   public CompletionStage<Optional<Versioned<V>>> getLocal(String key) {
     return keys.refFor(key).askLocal(new MapMachine.Get()).thenApply(it -> decode(key, it));
   }
 
-  /** Writes the value, and returns its revision. */
+  /**
+   * Stores a value unconditionally, and completes with its revision once the write is committed.
+   */
   public CompletionStage<Long> put(String key, V value) {
     return write(key, MapMachine.ANY, value).thenApply(OptionalLong::orElseThrow);
   }
 
-  /** Writes the value if the key has none. Returns its revision, or nothing if the key had one. */
+  /**
+   * Stores a value only if the key is absent.
+   *
+   * @return the new revision, or empty if the key already had a value
+   */
   public CompletionStage<OptionalLong> putIfAbsent(String key, V value) {
     return write(key, MapMachine.ABSENT, value);
   }
 
   /**
-   * Writes the value if the key has this revision. Returns the new revision, or else nothing.
+   * Stores a value only if the key still has the given revision.
    *
-   * @param revision from an earlier read or write; positive
+   * @param revision the result of an earlier read or write
+   * @return the new revision, or empty if the key is absent or has another revision
+   * @throws IllegalArgumentException if the revision is not positive
    */
   public CompletionStage<OptionalLong> compareAndSet(String key, long revision, V value) {
     return write(key, checked(key, revision), value);
   }
 
-  /** Removes the key, and returns whether it had a value. */
+  /** Removes a key, and completes with true if it had a value. */
   public CompletionStage<Boolean> remove(String key) {
     return keys.refFor(key).ask(new MapMachine.Remove(MapMachine.ANY));
   }
 
-  /** Removes the key if it has this revision, and returns whether it had. */
+  /**
+   * Removes a key only if it still has the given revision, and completes with true if it was
+   * removed.
+   *
+   * @throws IllegalArgumentException if the revision is not positive
+   */
   public CompletionStage<Boolean> remove(String key, long revision) {
     return keys.refFor(key).ask(new MapMachine.Remove(checked(key, revision)));
   }
 
   /**
-   * Emits the key's value, and then its changes. It may skip values, never goes back, and reaches
-   * the newest one.
+   * Emits the key's current value and then each change, with an empty value while the key is
+   * absent. The source may skip intermediate values, but it never returns to an older revision and
+   * eventually emits the latest.
    */
   public Source<Optional<Versioned<V>>, NotUsed> watch(String key) {
     return keys.refFor(key).watch(new MapMachine.Get()).map(it -> decode(key, it));
   }
 
   /**
-   * Emits the keys that begin with the prefix, sorted, and reads no value. It has the guarantees of
-   * {@link MachineSet#list(String, String, String)}.
+   * Emits the keys in sorted order without reading their values, with the guarantees of {@link
+   * MachineSet#list(String, String, String)}.
    *
-   * @param prefix empty for all keys
+   * @param prefix selects the keys that start with it; an empty prefix selects all
    */
   @ApiMayChange
   public Source<String, NotUsed> keys(String prefix) {

@@ -6,16 +6,23 @@ import java.time.LocalDate;
 import java.time.LocalTime;
 import java.time.ZoneId;
 
-/** The times at which a job is due. It must be the same on each node. */
+/**
+ * Determines when a {@link ScheduledJob} is due. A schedule must give the same results on every
+ * node.
+ */
 @FunctionalInterface
 public interface Schedule {
-  /** Returns the first due time that is later than this time; {@link Instant#MAX} for none. */
+  /**
+   * Returns the first due time strictly after the given time, or {@link Instant#MAX} if the job
+   * should not run again.
+   */
   Instant nextAfter(Instant time);
 
   /**
-   * At each multiple of the interval since 1970. So an hourly job runs on the hour.
+   * Returns a schedule that is due at every multiple of the interval since the Unix epoch. For
+   * example, an hourly job runs on the hour in UTC, regardless of when it was started.
    *
-   * @param interval at least 1 ms
+   * @throws IllegalArgumentException if the interval is less than 1 ms
    */
   static Schedule every(Duration interval) {
     long millis = interval.toMillis();
@@ -25,7 +32,11 @@ public interface Schedule {
     return time -> Instant.ofEpochMilli((Math.floorDiv(time.toEpochMilli(), millis) + 1) * millis);
   }
 
-  /** Once a day, also on the days when the zone's clocks change. */
+  /**
+   * Returns a schedule that is due once a day at a local time. If a daylight saving change skips
+   * that time, the job runs later by the length of the gap. If the time occurs twice, the job runs
+   * at the first occurrence.
+   */
   static Schedule dailyAt(LocalTime at, ZoneId zone) {
     return time -> {
       LocalDate day = LocalDate.ofInstant(time, zone);

@@ -28,14 +28,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a job on one node at a time, by a schedule. At each due time, all nodes queue for a lock.
- * The first one runs the job and records that in a machine; the others find that record.
+ * Runs a job according to a schedule, on one node of the cluster at a time.
  *
- * <p>A run that fails is repeated after a second, then less often, and at least once a minute.
- * Meanwhile it shows as the {@linkplain ParkedWork parked timer} {@code run} of the type {@code
- * tidemark.jobs}; discard that to skip the run. A run is also repeated if its node dies or loses
- * the lock before it has recorded the run. After a long run or an outage, one run makes up for all
- * missed ones. The time that most nodes agree on decides when a run is due.
+ * <pre>{@code
+ * ScheduledJob.start(
+ *     Locks.get(system), "billing", Schedule.every(Duration.ofHours(1)), run -> bill(run.due()));
+ * }</pre>
+ *
+ * <p>When a run is due according to the majority of the nodes' clocks, all nodes queue for a lock.
+ * The first node runs the job and records the run, so that the others skip it. The run is repeated
+ * if that node crashes or loses the lock before recording it, so jobs should be idempotent. After
+ * an outage or a long run, a single run replaces all those that were missed.
+ *
+ * <p>A failed run is retried with a backoff that grows from a second to a minute. Meanwhile, it
+ * appears as {@linkplain ParkedWork parked work} of the type {@code tidemark.jobs}, with the job's
+ * name as the ID and the key {@code run}. Discard that item to skip the run.
  */
 public final class ScheduledJob {
   private static final Logger LOG = LoggerFactory.getLogger(ScheduledJob.class);
@@ -43,11 +50,22 @@ public final class ScheduledJob {
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(10);
   private static final Duration RETRY = Duration.ofSeconds(1);
 
-  /** One run of a job. */
+  /**
+   * Describes one run of a job. Do not implement this interface, because later releases may add
+   * methods.
+   */
   @DoNotInherit
   public interface Run {
+    /**
+     * Returns the time at which the run was due. It stays the same when the run is repeated, so it
+     * can serve as an idempotency key.
+     */
     Instant due();
 
+    /**
+     * Returns the lock that is held during this run. A long job should give up once {@link
+     * FencedLock#isHeld} returns false.
+     */
     FencedLock lock();
   }
 
@@ -85,12 +103,14 @@ public final class ScheduledJob {
   }
 
   /**
-   * Starts the job's schedule. Call it on each node. The first run is at the first due time after
-   * the job's first start in this cluster. A changed schedule counts from the start of the first
-   * node that has it.
+   * Starts a job's schedule on this node. Call it on every node. The job first runs at the next due
+   * time after it was first started in this cluster. A changed schedule applies from the moment the
+   * first node starts with it.
    *
-   * @param job must not block. The run lasts until its stage completes
-   * @throws IllegalArgumentException when a job with this name was started here, and not stopped
+   * @param name identifies the job in the cluster, with 1 to 986 characters
+   * @param job starts a run and must not block. The run lasts until the returned stage completes
+   * @throws IllegalArgumentException if the name is invalid, or a job with this name is already
+   *     started on this node
    */
   public static ScheduledJob start(
       Locks locks, String name, Schedule schedule, Function<Run, CompletionStage<?>> job) {
@@ -110,7 +130,11 @@ public final class ScheduledJob {
   }
 
   /**
-   * Starts no further run on this node. Completes when this node's part in the current run ends.
+   * Stops scheduling the job on this node, while other nodes continue. Calling it again has no
+   * further effect.
+   *
+   * @return a stage that completes when any run in progress on this node has finished or lost its
+   *     lock
    */
   public CompletionStage<Done> stop() {
     stopped = true;

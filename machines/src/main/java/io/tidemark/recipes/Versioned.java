@@ -1,10 +1,11 @@
 package io.tidemark.recipes;
 
 /**
- * A value of a {@code ReplicatedMap}.
+ * A value of a {@link ReplicatedMap}, together with the revision that conditional writes compare.
  *
- * @param revision positive. It rises with each write of the key, and never repeats, even after the
- *     key was removed
- * @param <V> type of the value
+ * @param value the stored value; never null
+ * @param revision a positive number that increases with every write of the key. It is never reused,
+ *     even after the key has been removed
+ * @param <V> the type of the value
  */
 public record Versioned<V>(V value, long revision) {}

@@ -16,8 +16,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Serves the routes of Akka Management over plain HTTP, with Tidemark's limits for connections. So
- * idle strangers cannot lock out health checks.
+ * Serves the routes of Akka Management over plain HTTP with Tidemark's connection limits, so that
+ * idle connections cannot lock out health checks.
+ *
+ * <pre>{@code
+ * TidemarkManagement.start(system)
+ *     .thenAccept(management -> log.info("Management port: {}", management.port()));
+ * }</pre>
  */
 public final class TidemarkManagement {
   private static final String HTTP = "akka.management.http.";
@@ -42,10 +47,12 @@ public final class TidemarkManagement {
   }
 
   /**
-   * Call it instead of {@code AkkaManagement.start()}. It uses the same settings for host and port.
-   * The port closes with the actor system.
+   * Opens the management port. Call it instead of {@code AkkaManagement.start()}; it reads the same
+   * host and port settings. The port stays open until you call {@link #stop} or the actor system
+   * terminates.
    *
-   * @return the port's number; fails with an {@link IllegalStateException} when the port is in use
+   * @return a stage that completes when the port is open, or fails with an {@link
+   *     IllegalStateException} if the port is in use
    */
   public static CompletionStage<TidemarkManagement> start(ClassicActorSystemProvider system) {
     ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
@@ -63,10 +70,17 @@ public final class TidemarkManagement {
         .thenApply(server -> new TidemarkManagement(typed, address, server));
   }
 
+  /** Returns the number of the bound port, which is useful if the configured port is 0. */
   public int port() {
     return proxy.port();
   }
 
+  /**
+   * Closes the port and its connections without waiting for requests in progress. The node keeps
+   * running. Calling this method again has no further effect.
+   *
+   * @return a stage that completes when the port is closed
+   */
   public CompletionStage<Done> stop() {
     stopRequested.complete(Done.done());
     return stopped.copy();

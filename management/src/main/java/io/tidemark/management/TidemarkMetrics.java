@@ -35,11 +35,15 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Metrics of a node for Micrometer: {@code new TidemarkMetrics(node).bindTo(registry)}. Their names
- * begin with {@code tidemark}; {@code docs/reference/metrics.md} lists them.
+ * Reports a node's metrics to Micrometer. Their names start with {@code tidemark.}, and {@code
+ * docs/reference/metrics.md} lists them. This class is thread-safe.
  *
- * <p>Each node reports the partitions that it leads. The active controller also reports the
- * brokers, and the partitions without a leader. So the sum over all nodes is right.
+ * <pre>{@code
+ * new TidemarkMetrics(Tidemark.get(system)).bindTo(registry);
+ * }</pre>
+ *
+ * <p>Each node counts the partitions that it leads. The active controller also counts the brokers
+ * and the partitions without a leader. To obtain these totals for the cluster, sum over all nodes.
  */
 public final class TidemarkMetrics implements MeterBinder {
   private final Node node;
@@ -49,12 +53,17 @@ public final class TidemarkMetrics implements MeterBinder {
   private final List<Consumer<ClusterMonitor.Snapshot>> updates = new ArrayList<>();
   private final Consumer<ClusterMonitor.Snapshot> listener = this::update;
 
+  /** Creates the metrics for a node. Nothing is reported until you call {@link #bindTo}. */
   public TidemarkMetrics(Tidemark node) {
     this.node = Node.of(node.system());
     this.memory = MemoryBudgetExtension.of(node.system());
     this.watch = ClusterMonitor.get(node.system());
   }
 
+  /**
+   * Registers the meters and keeps them up to date. If several nodes run in one JVM, each needs its
+   * own registry.
+   */
   @Override
   public synchronized void bindTo(MeterRegistry registry) {
     if (registries.isEmpty()) {
@@ -76,6 +85,12 @@ public final class TidemarkMetrics implements MeterBinder {
     new StorageMeters(node.storage()).bindTo(registry);
   }
 
+  /**
+   * Stops the updates, and removes all meters whose names start with {@code tidemark.} from the
+   * bound registries. Calling it again has no further effect.
+   *
+   * @return a stage that completes when the meters have been removed
+   */
   public synchronized CompletionStage<Done> stop() {
     watch.removeListener(listener);
     updates.clear();

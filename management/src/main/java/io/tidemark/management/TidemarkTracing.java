@@ -17,8 +17,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Spans for OpenTelemetry around writing and processing records. A record carries its trace in the
- * W3C headers {@code traceparent} and {@code tracestate}. Thread-safe.
+ * Creates OpenTelemetry spans for sending and processing records. A record carries its trace
+ * context from producer to consumer in the W3C headers {@code traceparent} and {@code tracestate}.
+ * This class is thread-safe.
+ *
+ * <pre>{@code
+ * TidemarkTracing tracing = new TidemarkTracing(openTelemetry);
+ * tracing.send(producer, new ProducerRecord<>("orders", order));
+ * // In the consumer:
+ * tracing.process(record, () -> ship(record.value()));
+ * }</pre>
  */
 public final class TidemarkTracing {
   private static final String PARTITION = "messaging.destination.partition.id";
@@ -26,11 +34,17 @@ public final class TidemarkTracing {
 
   private final Tracer tracer;
 
+  /** Creates an instance whose spans have the instrumentation scope {@code io.tidemark}. */
   public TidemarkTracing(OpenTelemetry telemetry) {
     this.tracer = telemetry.getTracer("io.tidemark");
   }
 
-  /** Sends a record in a child of the current span, which ends with the acknowledgement. */
+  /**
+   * Sends a record within a new child of the current span. The new span ends when the record is
+   * acknowledged or has failed.
+   *
+   * @return the outcome of the producer's {@code send}
+   */
   public <K, V> CompletionStage<RecordMetadata> send(
       Producer<K, V> producer, ProducerRecord<K, V> record) {
     Span span = span("send", record.topic(), SpanKind.PRODUCER).startSpan();
@@ -48,8 +62,8 @@ public final class TidemarkTracing {
   }
 
   /**
-   * Returns the record with the current trace, for a producer's sink or flow. Its span marks the
-   * creation of the record, and ends at once.
+   * Returns a copy of the record that carries the current trace, for use with a producer's sink or
+   * flow. The span marks only the creation of the record, and ends immediately.
    */
   public <K, V> ProducerRecord<K, V> traced(ProducerRecord<K, V> record) {
     Span span = span("create", record.topic(), SpanKind.PRODUCER).startSpan();
@@ -58,8 +72,12 @@ public final class TidemarkTracing {
   }
 
   /**
-   * Processes a record in a child of the span that wrote it. The span is the current one while
-   * {@code work} is called, and ends with its result. A record without a valid trace starts one.
+   * Processes a record within a child of the span that sent it. If the record has no valid trace
+   * context, a new trace begins.
+   *
+   * @param work is called on this thread with the new span as the current span, which ends when the
+   *     stage completes
+   * @return the outcome of {@code work}; a failure is also recorded in the span
    */
   public <T> CompletionStage<T> process(
       ConsumerRecord<?, ?> record, Supplier<CompletionStage<T>> work) {

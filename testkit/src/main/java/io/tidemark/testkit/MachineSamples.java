@@ -27,25 +27,20 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Keeps samples of a type's stored bytes in a file, and fails when today's code reads them
- * differently. Commit the file.
+ * Detects code changes that would make the stored data of a state machine type unreadable or change
+ * its meaning. It keeps samples of serialized data in a file, which you commit to version control.
  *
  * <pre>{@code
  * MachineSamples.check(ACCOUNT, Path.of("src/test/samples/account.txt"), new Pay(5), new Get());
  * }</pre>
  *
- * <p>The calls run in order on a new machine. Their history has the commands, events, timers,
- * replies, states, queries and answers. It is appended to the file if it has a new version or
- * class.
+ * <p>The given commands and queries run in order on a new state machine. The resulting history of
+ * commands, events, timers, replies, states, queries and answers is appended to the file if it
+ * contains a new version or class.
  *
- * <p>For each history in the file, it throws an {@link AssertionError} when
- *
- * <ul>
- *   <li>a sample cannot be read
- *   <li>the events give another state than the stored one
- *   <li>a query gives another answer for the stored state
- *   <li>the empty state has changed without a migration
- * </ul>
+ * <p>Every history in the file is replayed with the current code. The check fails if a sample
+ * cannot be read, the events lead to a different state, a query gives a different answer, or the
+ * empty state has changed without a declared schema change.
  */
 public final class MachineSamples {
   /**
@@ -91,8 +86,13 @@ public final class MachineSamples {
   }
 
   /**
-   * @param file is created if it does not exist
-   * @param calls commands and queries; at least one. Let them cause each event and each timer
+   * Verifies the samples in a file, and appends new samples if necessary.
+   *
+   * @param file the sample file, which is created if it does not exist
+   * @param calls commands and queries, which together should cause every class of event and timer
+   * @throws AssertionError if the current code does not read a sample as it was written
+   * @throws IllegalArgumentException if no command or query is given
+   * @throws UncheckedIOException if the file cannot be read or written
    */
   public static void check(MachineType<?, ?> type, Path file, Object... calls) {
     new MachineSamples(type, new CodecContext(Thread.currentThread().getContextClassLoader()))
@@ -100,9 +100,10 @@ public final class MachineSamples {
   }
 
   /**
-   * The same for classes with a binding in Akka's serialization.
+   * Like {@link #check(MachineType, Path, Object...)}, for classes with a binding in Akka's
+   * serialization.
    *
-   * @param system has these bindings; it needs no cluster
+   * @param system provides the bindings, and need not be part of a cluster
    */
   public static void check(
       ClassicActorSystemProvider system, MachineType<?, ?> type, Path file, Object... calls) {

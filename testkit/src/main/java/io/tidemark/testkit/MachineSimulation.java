@@ -13,10 +13,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules for a simulation of {@code MachineTestKit}. Immutable: each method returns a new one.
- * Each rule may also throw, so it can use assertions.
+ * Configures a randomized test of one state machine type under simulated faults. Instances are
+ * immutable, so each {@code with} method returns a new simulation. A rule fails if it returns false
+ * or throws, so rules can use assertions.
  *
- * @param <S> type of the state
+ * <pre>{@code
+ * MachineTestKit.simulation(ACCOUNT, random -> new Withdraw(random.nextInt(100)))
+ *     .withInvariant((before, after) -> after.balance() >= 0)
+ *     .run();
+ * }</pre>
+ *
+ * @param <S> the type of the state
  */
 public final class MachineSimulation<S> {
   /**
@@ -28,7 +35,10 @@ public final class MachineSimulation<S> {
    */
   @FunctionalInterface
   public interface ReplyRule<S, C, R> {
-    /** Gets the states before and after the command, and the reply as its caller reads it. */
+    /**
+     * Returns true if the reply is correct, given the states before and after the command. The
+     * reply has been serialized and deserialized, as it would be for a real caller.
+     */
     boolean holds(S before, C command, R reply, S after);
   }
 
@@ -41,7 +51,10 @@ public final class MachineSimulation<S> {
    */
   @FunctionalInterface
   public interface AnswerRule<S, Q, R> {
-    /** Gets the answer as its caller reads it. */
+    /**
+     * Returns true if the answer is correct for the state. The answer has been serialized and
+     * deserialized, as it would be for a real caller.
+     */
     boolean holds(S state, Q query, R answer);
   }
 
@@ -55,7 +68,10 @@ public final class MachineSimulation<S> {
     this.seeds = seeds;
   }
 
-  /** Adds a rule for the states before and after each command, including those of timers. */
+  /**
+   * Adds a rule that receives the states before and after every command, including the commands of
+   * timers.
+   */
   public MachineSimulation<S> withInvariant(BiPredicate<S, S> invariant) {
     return with(
         spec.withRule(
@@ -63,10 +79,10 @@ public final class MachineSimulation<S> {
   }
 
   /**
-   * Adds a rule for the replies to these commands.
+   * Adds a rule that is checked for every reply to a command of the given class.
    *
-   * @param <R> type of the reply
-   * @param <C> type of the command
+   * @param <R> the type of the reply
+   * @param <C> the type of the command
    */
   @SuppressWarnings("unchecked") // The class of the call declares R.
   public <R, C extends Command<? super S, R>> MachineSimulation<S> withReplyRule(
@@ -79,10 +95,10 @@ public final class MachineSimulation<S> {
   }
 
   /**
-   * Adds a rule for the answers to these queries.
+   * Adds a rule that is checked for every answer to a query of the given class.
    *
-   * @param <R> type of the answer
-   * @param <Q> type of the query
+   * @param <R> the type of the answer
+   * @param <Q> the type of the query
    */
   @SuppressWarnings("unchecked") // The class of the call declares R.
   public <R, Q extends Query<? super S, R>> MachineSimulation<S> withAnswerRule(
@@ -95,38 +111,40 @@ public final class MachineSimulation<S> {
   }
 
   /**
-   * Sets the query that follows each command. By default, all queries without fields do.
+   * Sets the generator for the query that runs after each command. By default, all queries without
+   * fields run.
    *
-   * @param queries must take all its randomness from its argument
+   * @param queries must use only the given {@code Random}, so that a seed can be reproduced
    */
   public MachineSimulation<S> withQueries(Function<Random, ? extends Query<? super S, ?>> queries) {
     return with(spec.withQueries(Objects.requireNonNull(queries, "queries")));
   }
 
   /**
-   * Begins each seed with an older release, and deploys this one node by node, with roll-backs.
-   * This release must read all that the older one sends and stores, and compute the same states
-   * from its events. Until a roll-back, the older callers must be able to read their replies.
+   * Tests a rolling deployment. Each run begins with an older release and deploys this release node
+   * by node, with occasional rollbacks.
    *
-   * @param release has the older type, with its own commands and rules
+   * <p>This release must be able to read everything that the older release sends and stores, and
+   * must compute the same states from its events. Until a rollback occurs, callers on the older
+   * release must also be able to read their replies.
+   *
+   * @param release a simulation of the older type, with its own commands and rules
    */
   public MachineSimulation<S> withOlderRelease(MachineSimulation<?> release) {
     return new MachineSimulation<>(spec, release.spec, seeds);
   }
 
   /**
-   * For classes with a binding in Akka's serialization.
-   *
-   * @param system has these bindings; it needs no cluster
+   * Uses the serialization bindings of the given actor system, which need not be part of a cluster.
    */
   public MachineSimulation<S> withSerializers(ClassicActorSystemProvider system) {
     return with(spec.withSystem(Adapter.toTyped(system.classicSystem())));
   }
 
   /**
-   * Sets how many simulations run; 1,000 by default.
+   * Sets the number of runs, each of which has its own random seed. The default is 1,000.
    *
-   * @param count from 1
+   * @throws IllegalArgumentException if the count is less than 1
    */
   public MachineSimulation<S> withSeeds(int count) {
     return new MachineSimulation<>(spec, older, checkedSeeds(count));
@@ -140,11 +158,11 @@ public final class MachineSimulation<S> {
   }
 
   /**
-   * Runs the simulations.
+   * Runs the simulation for all seeds, and returns when they have passed.
    *
-   * @throws AssertionError with the seed and its steps; also if no call has reached one of the
-   *     rules
-   * @throws IllegalArgumentException when the type's classes cannot be stored
+   * @throws AssertionError if a run fails, with its seed and steps, or if one of the rules was
+   *     never exercised
+   * @throws IllegalArgumentException if the type's classes cannot be serialized
    */
   public void run() {
     new MachineSimulationRunner<>(spec, older).run(seeds);

@@ -30,28 +30,40 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tests machines in virtual time, without a node, threads or files. The runtime is the shipped one;
- * only the replicated log below it is a model. {@link #of} creates a kit for several types, with
- * their messages and calls. Use it on one thread; its {@code with} methods change it.
+ * Tests state machines in virtual time, without nodes, threads or files. The kit uses the
+ * production runtime on top of a simulated replicated log.
  *
- * <p>The static {@code simulate} tests one type alone. Each seed sends 30 commands (each 20th 150,
- * each 500th 1,500) to one machine on three replicas. Meanwhile nodes crash, are cut off, take
- * snapshots and compact their logs, and the time jumps ahead so that timers fire.
+ * <pre>{@code
+ * MachineTestKit kit = MachineTestKit.of(ORDER, STOCK);
+ * kit.ask(ORDER, "order-1", new Place("book"));
+ * kit.advance(Duration.ofMinutes(15));
+ * assertTrue(kit.state(ORDER, "order-1").isExpired());
+ * }</pre>
  *
- * <p>The test fails with an {@link AssertionError} that has the seed and its steps, when
+ * <p>A kit from {@link #of} runs several types, including their messages and external calls. It is
+ * not thread-safe, and its {@code with} methods modify it. Its methods throw an {@link
+ * IllegalArgumentException} for a type that was not passed to {@code of}.
+ *
+ * <p>The static {@code simulate} methods test a single type with random commands. Each run sends 30
+ * commands to one state machine on three replicas; every 20th run sends 150, and every 500th sends
+ * 1,500. Meanwhile, nodes crash, are isolated, take snapshots and compact their logs, and time
+ * jumps ahead so that timers fire. A run fails with an {@link AssertionError} that shows its seed
+ * and steps if:
  *
  * <ul>
- *   <li>a rule is false, or a handler throws, also that of a query
- *   <li>a handler changes the state that it was given
- *   <li>an event gives two different results for the same state, also with another order of {@code
- *       Set.of} and {@code Map.of}. For that, the kit attaches an agent to this JVM
- *   <li>a command, an event, a reply or a state differs after it was serialized and read again
+ *   <li>a rule is violated or any handler throws;
+ *   <li>a handler modifies the state that it was given;
+ *   <li>an event handler is not deterministic, for example because it depends on the iteration
+ *       order of {@code Set.of} or {@code Map.of}. To vary that order, the kit attaches an agent to
+ *       the JVM;
+ *   <li>a command, event, reply or state changes when it is serialized and deserialized.
  * </ul>
  *
- * <p>Each simulation draws new seeds. The system property {@value #SEED} repeats a single one.
+ * <p>Every simulation draws new seeds. To reproduce a failure, set the system property {@value
+ * #SEED}.
  */
 public final class MachineTestKit {
-  /** The system property with the only seed to run. */
+  /** The name of the system property that restricts simulations to one given seed. */
   public static final String SEED = MachineSimulationRunner.SEED;
 
   private static final int SEEDS = 1_000;
@@ -68,10 +80,11 @@ public final class MachineTestKit {
   }
 
   /**
-   * Creates a kit whose machines are empty. It has no faults, except in {@link
-   * #simulate(BiConsumer)}.
+   * Creates a kit in which all state machines have their empty state. Faults are injected only by
+   * {@link #simulate(BiConsumer)}.
    *
-   * @param types at least one, with different names; also all that get messages
+   * @param types the types under test, including all types to which they send messages
+   * @throws IllegalArgumentException if no type is given, or two types have the same name
    */
   public static MachineTestKit of(MachineType<?, ?>... types) {
     List<String> names = Stream.of(types).map(MachineType::name).toList();
@@ -83,9 +96,9 @@ public final class MachineTestKit {
   }
 
   /**
-   * Sets the functions for the further attempts of all types' calls. They run on the test's thread.
-   * The kit does not wait for other threads, so return a completed stage, or let the test complete
-   * it.
+   * Sets the stubs that perform the external calls of all types from now on. Stubs run on the
+   * test's thread, and the kit does not wait for other threads. Return a completed stage, or a
+   * stage that the test completes itself.
    */
   @ApiMayChange
   public MachineTestKit withExternalCalls(ExternalCalls stubs) {
@@ -94,9 +107,11 @@ public final class MachineTestKit {
   }
 
   /**
-   * Adds a rule over all machines, for {@link #settle} and for the end of each simulation.
+   * Adds a rule across all state machines, such as that no money is lost. It is checked by {@link
+   * #settle} and at the end of each simulated run.
    *
-   * @param rule gets the kit to read. It may also throw, so it can use assertions
+   * @param name identifies the rule in failure messages
+   * @param rule reads states from the given kit, and fails by returning false or throwing
    */
   public MachineTestKit withRule(String name, Predicate<MachineTestKit> rule) {
     rules.add(Map.entry(name, rule));
@@ -104,10 +119,9 @@ public final class MachineTestKit {
   }
 
   /**
-   * For classes with a binding in Akka's serialization.
+   * Uses the serialization bindings of the given actor system, which need not be part of a cluster.
    *
-   * @param system has these bindings; it needs no cluster
-   * @throws IllegalStateException when the machines run already
+   * @throws IllegalStateException if the kit's state machines have already been used
    */
   public MachineTestKit withSerializers(ClassicActorSystemProvider system) {
     requireUnused("call withSerializers first");
@@ -116,9 +130,9 @@ public final class MachineTestKit {
   }
 
   /**
-   * Sets how many simulations run; 100 by default.
+   * Sets how many runs {@link #simulate(BiConsumer)} performs. The default is 100.
    *
-   * @param count from 1
+   * @throws IllegalArgumentException if the count is less than 1
    */
   public MachineTestKit withSeeds(int count) {
     simulations = MachineSimulation.checkedSeeds(count);
@@ -126,33 +140,42 @@ public final class MachineTestKit {
   }
 
   /**
-   * Runs a command, and returns its reply. Its messages and calls may still be pending.
+   * Runs a command and returns its reply. Its messages and external calls may remain pending until
+   * you call {@link #settle}.
    *
-   * @throws AssertionError when it fails. The kit stays usable
+   * @throws AssertionError if the command fails; the kit remains usable
    */
   @SuppressWarnings("unchecked") // The class of the command declares R.
   public <S, R> R ask(MachineType<?, S> type, String id, Command<? super S, R> command) {
     return (R) running().machines(type).ask(id, command);
   }
 
-  /** Answers a query with the committed state. */
+  /**
+   * Runs a query on the committed state and returns its answer.
+   *
+   * @throws AssertionError if the query fails
+   */
   @SuppressWarnings("unchecked") // The class of the query declares R.
   public <S, R> R ask(MachineType<?, S> type, String id, Query<? super S, R> query) {
     return (R) running().machines(type).ask(id, query);
   }
 
-  /** Sends a command, and does not wait. So it races with later commands to other machines. */
+  /**
+   * Sends a command without waiting for its reply, so that it races with later commands to other
+   * state machines.
+   */
   public <S> void tell(MachineType<?, S> type, String id, Command<? super S, ?> command) {
     running().machines(type).tell(id, command);
   }
 
   /**
-   * Runs the pending commands, messages and calls, and all that they cause. That takes milliseconds
-   * of virtual time, so a call that fails or hangs stays pending. In a simulation, the time jumps
-   * ahead while calls are pending.
+   * Runs all pending commands, messages and external calls, and everything that they cause. This
+   * takes only milliseconds of virtual time, so an external call that fails or hangs remains
+   * pending. Within a simulation, however, time jumps ahead while calls are pending.
    *
-   * @return whether nothing but timers is left. Only then has it checked the rules
-   * @throws AssertionError when a rule is false, work is parked, or the messages never end
+   * @return true if only timers remain. The rules are checked only in that case
+   * @throws AssertionError if a rule is violated, failed work is parked, or messages cause further
+   *     messages without end
    */
   public boolean settle() {
     boolean isSettled = running().settle();
@@ -163,44 +186,49 @@ public final class MachineTestKit {
   }
 
   /**
-   * Lets virtual time pass. Timers fire in order, calls are retried, and messages run.
+   * Advances virtual time. Meanwhile, timers fire in order, external calls are retried, and
+   * messages are delivered.
    *
-   * @param duration from zero; at most 100 years in all
+   * @throws IllegalArgumentException if the duration is negative, or the total exceeds 100 years
    */
   public void advance(Duration duration) {
     running().advance(duration);
   }
 
-  /** The virtual time. It begins in the first seconds of 2030. */
+  /** Returns the virtual time, which starts in the first seconds of the year 2030. */
   public Instant now() {
     return running().now();
   }
 
-  /** The committed state of a machine. */
+  /** Returns the committed state of a state machine, which is the empty state for an unused ID. */
   public <S> S state(MachineType<?, S> type, String id) {
     return running().machines(type).state(id);
   }
 
-  /** The committed states of a type by their IDs, except for the empty ones. */
+  /**
+   * Returns the committed states of a type by ID, omitting state machines that have the empty
+   * state.
+   */
   public <S> SortedMap<String, S> states(MachineType<?, S> type) {
     return new TreeMap<>(running().machines(type).states());
   }
 
-  /** The sorted IDs in a list that the type has declared. */
+  /** Returns the sorted IDs in a list that was declared with {@link MachineType#withList}. */
   @ApiMayChange
   public List<String> list(MachineType<?, ?> type, String name) {
     return running().machines(type).list(name);
   }
 
   /**
-   * Runs a scenario once for each seed, with faults. Nodes crash and are cut off, and the time
-   * jumps to the next timer. Attempts of calls are delayed, repeated, and lose their results. After
-   * the scenario, the remaining work and timers run, and then the rules must hold.
+   * Runs a scenario once per seed while injecting faults. Nodes crash and are isolated, and time
+   * jumps to the next timer. External calls are delayed and repeated, and their results get lost.
+   * After the scenario, the remaining work and timers run, and then all rules must hold.
    *
-   * @param scenario gets a new kit with these stubs and rules, and the only randomness that it may
-   *     use. If stubs have a state, create them there
-   * @throws AssertionError with the seed and its steps; also when a call never ends
-   * @throws IllegalStateException when this kit's own machines run already
+   * @param scenario receives a new kit with this kit's stubs and rules, and the only source of
+   *     randomness that it may use. Create stateful stubs inside the scenario
+   * @throws AssertionError with the seed and its steps, if a run fails or an external call never
+   *     finishes
+   * @throws IllegalStateException if this kit's own state machines have already been used
    */
   public void simulate(BiConsumer<MachineTestKit, Random> scenario) {
     requireUnused("simulate with a new kit, and send all commands in the scenario");
@@ -244,12 +272,14 @@ public final class MachineTestKit {
   }
 
   /**
-   * Runs 1,000 seeds.
+   * Tests one type with random commands and faults for 1,000 seeds.
    *
-   * @param commands creates a command. It must take all its randomness from its argument
-   * @param invariant gets the states before and after each command, including those of timers. It
-   *     may also throw, so it can use assertions
-   * @param <S> type of the state
+   * @param commands generates a command. It must use only the given {@code Random}, so that a seed
+   *     can be reproduced
+   * @param invariant receives the states before and after every command, including the commands of
+   *     timers, and fails by returning false or throwing
+   * @param <S> the type of the state
+   * @throws AssertionError if a run fails, with its seed and steps
    */
   public static <S> void simulate(
       MachineType<?, S> type,
@@ -259,8 +289,10 @@ public final class MachineTestKit {
   }
 
   /**
-   * @param seeds from 1
-   * @param <S> type of the state
+   * Like {@link #simulate(MachineType, Function, BiPredicate)}, with a given number of runs.
+   *
+   * @param <S> the type of the state
+   * @throws IllegalArgumentException if {@code seeds} is less than 1
    */
   public static <S> void simulate(
       MachineType<?, S> type,
@@ -271,10 +303,11 @@ public final class MachineTestKit {
   }
 
   /**
-   * The same for classes with a binding in Akka's serialization.
+   * Like {@link #simulate(MachineType, Function, BiPredicate, int)}, for classes with a binding in
+   * Akka's serialization.
    *
-   * @param system has these bindings; it needs no cluster
-   * @param <S> type of the state
+   * @param system provides the bindings, and need not be part of a cluster
+   * @param <S> the type of the state
    */
   public static <S> void simulate(
       MachineType<?, S> type,
@@ -290,11 +323,12 @@ public final class MachineTestKit {
   }
 
   /**
-   * Prepares a simulation with queries, rules for replies, or two releases. End it with {@link
-   * MachineSimulation#run}.
+   * Prepares a simulation to which you can add queries, rules for replies, or an older release.
+   * Nothing runs until you call {@link MachineSimulation#run}.
    *
-   * @param commands creates a command. It must take all its randomness from its argument
-   * @param <S> type of the state
+   * @param commands generates a command. It must use only the given {@code Random}, so that a seed
+   *     can be reproduced
+   * @param <S> the type of the state
    */
   public static <S> MachineSimulation<S> simulation(
       MachineType<?, S> type, Function<Random, ? extends Command<? super S, ?>> commands) {

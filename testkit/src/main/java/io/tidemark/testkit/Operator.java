@@ -14,8 +14,17 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Does to {@link TidemarkProcesses} what an operator does to a deployment. Each method returns when
- * the nodes that it has started are ready. Each wait fails after three minutes.
+ * Performs operational procedures on a {@link TidemarkProcesses} cluster, such as scaling, rolling
+ * deployments and restores.
+ *
+ * <pre>{@code
+ * Operator operator = Operator.of(cluster);
+ * operator.deploy(Path.of("target/next-release.jar"));
+ * operator.awaitStatus(1, ClusterStatus::healthy);
+ * }</pre>
+ *
+ * <p>Each method blocks until the nodes that it has started are ready. Waiting for a node or a
+ * status fails with an {@link IllegalStateException} after three minutes.
  */
 @ApiMayChange
 public final class Operator {
@@ -25,7 +34,12 @@ public final class Operator {
     this.cluster = cluster;
   }
 
-  /** The processes need {@link TidemarkProcesses#withManagement}. */
+  /**
+   * Creates an operator for a cluster.
+   *
+   * @throws IllegalArgumentException if the cluster was created without {@link
+   *     TidemarkProcesses#withManagement}
+   */
   public static Operator of(TidemarkProcesses cluster) {
     if (!cluster.hasManagement()) {
       throw new IllegalArgumentException(
@@ -34,16 +48,16 @@ public final class Operator {
     return new Operator(cluster);
   }
 
-  /** The cluster as this node sees it. Without an answer, the problem is {@code NO_STATUS}. */
+  /**
+   * Returns the cluster's status as the given node sees it. If the node does not answer, the status
+   * is unhealthy and has the problem {@code NO_STATUS}.
+   */
   public ClusterStatus status(int id) {
     cluster.checkNodes();
     return cluster.management(id).status();
   }
 
-  /**
-   * Waits until the node's {@link #status} meets a condition, such as {@code
-   * ClusterStatus::healthy}.
-   */
+  /** Waits until the node's {@link #status} meets a condition, and returns that status. */
   public ClusterStatus awaitStatus(int id, Predicate<ClusterStatus> condition) {
     return ConditionPoller.until(
         "another status of node " + id,
@@ -53,8 +67,8 @@ public final class Operator {
   }
 
   /**
-   * Starts more nodes, and returns their IDs. From its next start, each node names the first three
-   * as voters.
+   * Starts additional nodes and returns their IDs. From its next start, every node is configured
+   * with the first three nodes as voters.
    */
   public List<Integer> addNodes(int count) {
     List<Integer> added = Stream.generate(cluster.nodes()::add).limit(count).toList();
@@ -63,7 +77,10 @@ public final class Operator {
     return added;
   }
 
-  /** Drains a running node, stops it, and unregisters it. Its ID is not used again. */
+  /**
+   * Moves all replicas off a running node, shuts it down gracefully, and unregisters it. Its ID is
+   * not reused.
+   */
   public void removeNode(int id) {
     TidemarkAdmin admin = cluster.client().admin();
     InProcessNodes.await(admin.drainBroker(cluster.checked(id)));
@@ -84,10 +101,11 @@ public final class Operator {
   }
 
   /**
-   * Restarts one node after the other with another release. All nodes must run.
+   * Performs a rolling deployment by restarting one node after another with a different release.
+   * All nodes must be running.
    *
-   * @param classPath jars and folders that come before the class path of the test; none for the
-   *     test's own classes
+   * @param classPath jars and directories that precede the test's class path; pass none to deploy
+   *     the test's own classes
    */
   public void deploy(Path... classPath) {
     ApplicationLaunchSpec before = cluster.nodes().application;
@@ -99,8 +117,10 @@ public final class Operator {
   }
 
   /**
-   * Starts all nodes with {@code tidemark.restore.from}, after {@link TidemarkProcesses#loseSite}.
-   * They are a new cluster, so call {@link TidemarkProcesses#client} again.
+   * Restores the cluster from a backup after {@link TidemarkProcesses#loseSite}. The nodes form a
+   * new cluster, so obtain a new client from {@link TidemarkProcesses#client} afterwards.
+   *
+   * @param url the backup store, as in {@code tidemark.restore.from}
    */
   public void restore(String url) {
     cluster.nodes().settings = restoring(url);
@@ -109,8 +129,11 @@ public final class Operator {
   }
 
   /**
-   * Starts a second cluster of one node, which rehearses a restore from this store. It has the
-   * current release and the same settings. Close it yourself.
+   * Starts a separate single-node cluster that restores a backup as a drill, with the current
+   * release and the same settings. The original cluster keeps running.
+   *
+   * @param url the backup store, as in {@code tidemark.restore.from}
+   * @return the new cluster, which you must close
    */
   public TidemarkProcesses startRestoreDrill(String url) {
     TestNodeSettings settings = restoring(url).plus("tidemark.restore.rehearsal = on");
@@ -118,11 +141,11 @@ public final class Operator {
   }
 
   /**
-   * From now on, restarts each node that the others have removed from the Akka cluster, also
-   * without a fault. On overloaded processors, that can happen to any node. Each other exit is a
-   * failure.
+   * From now on, restarts any node that exits because it was downed, even if the test has injected
+   * no fault. On an overloaded host, that can happen to any node. Other unexpected exits still fail
+   * the test.
    *
-   * @param onRestart gets the node's ID, on another thread
+   * @param onRestart receives the node's ID, on another thread
    */
   public void supervise(IntConsumer onRestart) {
     cluster.nodes().onDowned = onRestart;

@@ -30,14 +30,17 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * A cluster for a test: {@link TidemarkTestKit} in the test's JVM, or {@link TidemarkProcesses} in
- * several. With {@code @RegisterExtension} on a static field, it runs for all tests of the class.
- * On an instance field, each test gets a new one. Without JUnit, call {@link #start} and {@link
- * #close}.
+ * The operations common to both kinds of test cluster: {@link TidemarkTestKit}, which runs in the
+ * test's JVM, and {@link TidemarkProcesses}, which uses one JVM per node.
  *
- * <p>Nodes have the IDs from 1. Each is in a rack of its own, {@code rack-1} and so on. A method
- * that waits for the cluster fails after a minute. Before {@link #start} and after {@link #close},
- * methods throw an {@link IllegalStateException}.
+ * <p>With JUnit's {@code @RegisterExtension} on a static field, one cluster serves all tests of the
+ * class. On an instance field, each test gets a new cluster. Without JUnit, call {@link #start} and
+ * {@link #close} yourself.
+ *
+ * <p>Node IDs start at 1, and each node has its own rack, named {@code rack-1} and so on. An
+ * unknown ID causes an {@link IllegalArgumentException}. Unless stated otherwise, a method that
+ * waits for the cluster fails after one minute. Methods that need the nodes throw an {@link
+ * IllegalStateException} before {@code start} and after {@code close}.
  */
 public abstract class TestCluster
     implements BeforeAllCallback,
@@ -85,43 +88,54 @@ public abstract class TestCluster
   }
 
   /**
-   * Starts the nodes, and returns when all of them are ready.
+   * Starts the nodes, waits until all are ready, and returns this cluster.
    *
-   * @throws IllegalStateException when they run already
+   * @throws IllegalStateException if the cluster is already running
    */
   public abstract TestCluster start();
 
-  /** Kills the nodes, and deletes their data. A second call does nothing. */
+  /** Kills the nodes and deletes their data before it returns. Calling it again has no effect. */
   @Override
   public abstract void close();
 
-  /** The IDs of the nodes, also of those that were killed or stopped. */
+  /** Returns the IDs of all nodes, including those that were killed or stopped. */
   public List<Integer> ids() {
     return IntStream.rangeClosed(1, size).boxed().toList();
   }
 
-  /** An actor system for the streams and actors of the test. It starts at the first call. */
+  /**
+   * Returns an actor system for the test's own streams and actors. It is not a node of the cluster,
+   * and starts on first use.
+   */
   public abstract ActorSystem<Void> system();
 
-  /** For producers, consumers and topics; in {@link #system}. */
+  /**
+   * Returns a client for producing, consuming and managing topics, which runs in {@link #system}.
+   */
   public abstract TidemarkClient client();
 
   /**
-   * {@code host:port} of each node's client port, for {@link TidemarkClient#connect}. They stay the
-   * same after a restart. {@link #disconnect} and {@link #isolate} do not affect the test's
-   * connections to them.
+   * Returns each node's client port as {@code host:port}, for {@link TidemarkClient#connect}. The
+   * addresses stay the same after a restart, and {@link #disconnect} and {@link #isolate} do not
+   * affect the test's connections to them.
    */
   public abstract List<String> addresses();
 
-  /** Ends a node as SIGKILL does: it hands nothing over, and keeps its files. */
+  /**
+   * Crashes a node, as SIGKILL does. The node keeps its files, but does not hand over leadership of
+   * its partitions.
+   */
   public abstract void kill(int id);
 
-  /** Ends a node in order, as SIGTERM does: it hands its leaderships over. */
+  /**
+   * Shuts a node down gracefully, as SIGTERM does, so that it first hands over leadership of its
+   * partitions.
+   */
   public abstract void stop(int id);
 
   /**
-   * Starts a node that was killed or stopped, with its files. It does not wait for the node, which
-   * may need others to become ready: see {@link #awaitReady}.
+   * Starts a killed or stopped node with its existing files. This method does not wait, because the
+   * node may need other nodes in order to become ready. Use {@link #awaitReady} afterwards.
    */
   public abstract void restart(int id);
 
@@ -129,9 +143,10 @@ public abstract class TestCluster
   public abstract void awaitReady(int id);
 
   /**
-   * Cuts the network between two nodes, until {@link #heal}. {@link TidemarkProcesses} always
-   * supports this, whereas a {@link TidemarkTestKit} has to be prepared for it.
+   * Creates a network partition between two nodes, in both directions, until you call {@link
+   * #heal}. Both can still reach all other nodes.
    *
+   * @throws IllegalArgumentException if the two IDs are equal
    * @throws IllegalStateException if this is a {@link TidemarkTestKit} that was created without
    *     {@link TidemarkTestKit#withNetworkFaults}
    */
@@ -145,16 +160,22 @@ public abstract class TestCluster
    */
   public abstract void isolate(int id);
 
-  /** Ends all cuts. */
+  /** Ends all network partitions that {@link #disconnect} and {@link #isolate} have created. */
   public abstract void heal();
 
-  /** A topic with a replica on each node, all of them in sync. */
+  /**
+   * Creates a topic with a replica on every node, and waits until all replicas are in sync.
+   *
+   * @param partitions the number of partitions; at least 1
+   */
   public void createTopic(String topic, int partitions) {
     createTopic(topic, partitions, Map.of());
   }
 
   /**
-   * @param configs the topic's own settings, see {@code TopicConfig}
+   * Like {@link #createTopic(String, int)}, with settings for the topic.
+   *
+   * @param configs topic settings by name, such as {@code cleanup.policy} or {@code retention.ms}
    */
   public void createTopic(String topic, int partitions, Map<String, String> configs) {
     InProcessNodes.await(client().createTopic(topic, partitions, ids().size(), configs));
@@ -162,10 +183,12 @@ public abstract class TestCluster
   }
 
   /**
-   * Reads the values that a topic has now, partition by partition.
+   * Reads all values that a topic currently contains, one partition after another. Tombstones
+   * appear as null.
    *
-   * @param isolation with READ_COMMITTED it waits until all open transactions have ended
-   * @param <V> type of the values
+   * @param isolation with {@code READ_COMMITTED}, the method waits for open transactions to end,
+   *     and omits aborted records
+   * @param <V> the type of the values
    */
   public <V> List<@Nullable V> read(
       String topic, Deserializer<V> values, IsolationLevel isolation) {
@@ -198,7 +221,7 @@ public abstract class TestCluster
     return all;
   }
 
-  /** Returns when each partition has a leader, and each of its replicas is in sync. */
+  /** Waits until every partition of the topic has a leader and all its replicas are in sync. */
   public void awaitInSync(String topic) {
     await(
         topic,
@@ -212,7 +235,10 @@ public abstract class TestCluster
     return partition.leader() != PartitionState.NO_LEADER;
   }
 
-  /** The node that leads a partition; waits until one does. */
+  /**
+   * Returns the ID of the node that leads a partition, waiting for a leader if necessary.
+   * Partitions are numbered from 0.
+   */
   public int leader(String topic, int partition) {
     return await(
             topic,
@@ -224,14 +250,21 @@ public abstract class TestCluster
         .leader();
   }
 
-  /** The node that runs the commands of a state machine; waits until one does. */
+  /**
+   * Returns the ID of the node that runs a state machine's commands, waiting for a leader if
+   * necessary.
+   */
   public int leader(MachineType<?, ?> type, String id) {
     int partitions =
         await(type.topic(), found -> !found.partitions().isEmpty()).partitions().size();
     return leader(type.topic(), MachineCall.partitionOf(id, partitions));
   }
 
-  /** Returns when another node than this one leads a partition, with that node's id. */
+  /**
+   * Waits for a partition to fail over, and returns the ID of its new leader.
+   *
+   * @param than the ID of the former leader
+   */
   public int awaitOtherLeader(String topic, int partition, int than) {
     return await(
             topic,

@@ -26,20 +26,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs an application's main class in a JVM for each node, with the class path of the test.
+ * Runs an application's main class in one JVM per node, with the test's class path. It requires
+ * Linux or macOS.
  *
  * <pre>{@code
  * TidemarkProcesses.threeNodes(Shop.class).withPort("shop.port")
  * }</pre>
  *
- * <p>The application loads its own settings with {@code ConfigFactory.load}. System properties give
- * each node its ID, rack, directory, addresses and voters. The output of the nodes stays in {@code
- * target/tidemark-processes}. The processes end with the test's JVM, even if that is killed. They
- * need Linux or macOS.
+ * <p>The application must load its settings with {@code ConfigFactory.load}, because each node
+ * receives its ID, rack, directory, addresses and voters as system properties. The nodes' output is
+ * kept in {@code target/tidemark-processes}. The processes exit with the test's JVM, even if that
+ * JVM is killed. Each {@code with} method returns a new cluster that has not been started.
  *
- * <p>After a cut, a pause or the death of most nodes, a process that exits starts again, because
- * the split-brain resolver may have ended it. After any other exit, each method that waits fails
- * with the end of the node's log.
+ * <p>After a network partition, a pause or the loss of most nodes, a process that exits is
+ * restarted, because the split brain resolver may have downed it. After any other unexpected exit,
+ * every method that waits fails and shows the end of the node's log.
  */
 public final class TidemarkProcesses extends TestCluster {
   /** Several JVMs start at the same time, perhaps on a busy machine. */
@@ -59,67 +60,77 @@ public final class TidemarkProcesses extends TestCluster {
   }
 
   /**
-   * Three processes.
+   * Creates a cluster of three processes, without starting it.
    *
-   * @param main has the method {@code main}; for a Scala object, pass its {@code getClass}
+   * @param main the class with the {@code main} method; for a Scala object, pass its {@code
+   *     getClass}
    */
   public static TidemarkProcesses threeNodes(Class<?> main) {
     return new TidemarkProcesses(3, ApplicationLaunchSpec.of(main), TestNodeSettings.NONE);
   }
 
-  /** One process; see {@link #threeNodes}. */
+  /** Like {@link #threeNodes}, but with a single process. */
   public static TidemarkProcesses singleNode(Class<?> main) {
     return new TidemarkProcesses(1, ApplicationLaunchSpec.of(main), TestNodeSettings.NONE);
   }
 
   /**
-   * Gives each node a free port in this setting, which is also a system property. The node is ready
-   * only when the port accepts connections on 127.0.0.1. Cuts apply to it, too.
+   * Assigns each node a free port for the application's own use, and passes it as the given setting
+   * and system property. A node counts as ready only once this port accepts connections on
+   * 127.0.0.1. Network partitions also apply to this port.
    */
   public TidemarkProcesses withPort(String setting) {
     return with(application.plusPort(setting));
   }
 
   /**
-   * Gives each node a management port, which the application must open. The node is ready only when
-   * its {@code /ready} succeeds.
+   * Assigns each node a management port, which the application must open. A node counts as ready
+   * only once its {@code /ready} check succeeds.
    */
   public TidemarkProcesses withManagement() {
     return withPort(ManagementHttpClient.SETTING)
         .withSettings("akka.management.http.hostname = " + ApplicationNodes.HOST);
   }
 
-  /** Starts with another release: these jars and folders come before the class path of the test. */
+  /**
+   * Starts the nodes with a different release, whose jars and directories precede the test's class
+   * path.
+   */
   public TidemarkProcesses withRelease(Path... classPath) {
     return with(application.withRelease(classPath));
   }
 
-  /** Sets {@code akka.cluster.seed-nodes}, for an actor system with this name. */
+  /**
+   * Sets {@code akka.cluster.seed-nodes} for an application whose actor system has the given name.
+   */
   public TidemarkProcesses withSeedNodes(String systemName) {
     return with(application.withSeedSystem(requireNonNull(systemName, "systemName")));
   }
 
-  /** Sets the arguments of {@code main} for each node, by its ID. */
+  /** Sets a function that returns the arguments of {@code main} for each node ID. */
   public TidemarkProcesses withArguments(IntFunction<List<String>> ofNode) {
     return with(application.withArguments(requireNonNull(ofNode, "ofNode")));
   }
 
-  /** Adds options of each JVM, such as {@code -Xmx256m}. */
+  /** Adds options for every node's JVM, such as {@code -Xmx256m}. */
   public TidemarkProcesses withJvmOptions(String... options) {
     return with(application.plusJvmOptions(options));
   }
 
   /**
-   * Overrides settings of the application on all nodes. {@link #system} gets them, too. They become
-   * system properties, so they cannot have empty lists, or keys with dots.
+   * Overrides the application's settings on all nodes and in {@link #system}. The settings are
+   * passed as system properties, so they cannot contain empty lists or quoted keys with dots.
    *
-   * @param settings as in {@code application.conf}
+   * @param settings HOCON text, as in {@code application.conf}
    */
   public TidemarkProcesses withSettings(String settings) {
     return new TidemarkProcesses(size, application, this.settings.plus(settings));
   }
 
-  /** The same for each node, by its ID. They override the settings for all nodes. */
+  /**
+   * Like {@link #withSettings(String)}, with separate settings for each node ID. These take
+   * precedence over the settings for all nodes.
+   */
   public TidemarkProcesses withSettings(IntFunction<String> ofNode) {
     return new TidemarkProcesses(size, application, settings.plus(ofNode));
   }
@@ -226,17 +237,28 @@ public final class TidemarkProcesses extends TestCluster {
     return nodes().clientAddresses();
   }
 
-  /** The node's port in a setting of {@link #withPort}. It stays the same after a restart. */
+  /**
+   * Returns the port that a node was assigned for a setting. It stays the same after a restart.
+   *
+   * @throws IllegalArgumentException if the setting was not passed to {@link #withPort}
+   */
   public int port(int id, String setting) {
     return nodes().port(checked(id), setting);
   }
 
-  /** The node's current process. Do not end it yourself: call {@link #kill} or {@link #stop}. */
+  /**
+   * Returns the node's current process. To terminate it, call {@link #kill} or {@link #stop},
+   * because any other exit counts as a failure.
+   *
+   * @throws IllegalStateException if the node is not running
+   */
   public ProcessHandle process(int id) {
     return nodes().process(checked(id)).toHandle();
   }
 
-  /** The node's standard output and standard error since its last start. */
+  /**
+   * Returns what the node has written to standard output and standard error since its last start.
+   */
   public String log(int id) {
     return nodes().log(checked(id)).text();
   }
@@ -301,36 +323,51 @@ public final class TidemarkProcesses extends TestCluster {
     nodes().start(checked(id));
   }
 
-  /** Stops all threads of a node with SIGSTOP, until {@link #resume}. */
+  /**
+   * Freezes a node with SIGSTOP until you call {@link #resume}, which resembles a long garbage
+   * collection pause.
+   */
   public void pause(int id) {
     nodes().pause(checked(id));
   }
 
-  /** Ends a {@link #pause}. */
+  /** Lets a node continue after {@link #pause}. */
   public void resume(int id) {
     nodes().resume(checked(id));
   }
 
-  /** Kills a node if it runs, and deletes its data. {@link #restart} gives it an empty disk. */
+  /**
+   * Simulates the loss of a disk by killing the node, if it is running, and deleting its data.
+   * After {@link #restart}, the node has an empty directory.
+   */
   public void loseDisk(int id) {
     nodes().wipe(List.of(checked(id)));
   }
 
-  /** Kills all nodes, and deletes their data; see {@code Operator.restore}. */
+  /**
+   * Simulates a disaster by killing all nodes and deleting their data. Use {@link Operator#restore}
+   * to recover from a backup.
+   */
   public void loseSite() {
     nodes().wipe(ids());
   }
 
   /**
-   * Sets a node's clock wrong, until {@link #heal}. It shifts {@code System.currentTimeMillis()}
-   * and {@code Instant.now()}, but not for the JDK's own classes, such as {@code Clock}.
+   * Shifts a node's wall clock until you call {@link #heal}. This affects {@code
+   * System.currentTimeMillis()} and {@code Instant.now()}, except when the JDK's own classes, such
+   * as {@code Clock}, read the time.
+   *
+   * @param shift positive to set the clock ahead, or negative to set it back
    */
   public void shiftClock(int id, Duration shift) {
     nodes().faults(checked(id)).shiftClock(shift);
     awaitFaults();
   }
 
-  /** Holds back all bytes between two nodes, as TCP does while packets are lost. */
+  /**
+   * Holds back all traffic between two nodes until you call {@link #heal}, as TCP does while
+   * packets are being lost.
+   */
   @Override
   public void disconnect(int one, int other) {
     checkPair(one, other);
@@ -338,7 +375,10 @@ public final class TidemarkProcesses extends TestCluster {
     awaitFaults();
   }
 
-  /** Cuts a node off from all the others. The test still reaches it. */
+  /**
+   * Disconnects a node from all other nodes until you call {@link #heal}. The test can still reach
+   * the node.
+   */
   @Override
   public void isolate(int id) {
     checked(id);
@@ -346,6 +386,7 @@ public final class TidemarkProcesses extends TestCluster {
     awaitFaults();
   }
 
+  /** Ends all network partitions and clock shifts. */
   @Override
   public void heal() {
     nodes().ids().forEach(id -> nodes().faults(id).heal());

@@ -16,9 +16,21 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tidemark in the JVM of a test, on a temporary directory. The nodes do not read {@code
- * application.conf}. A node that ends by itself, because the split-brain resolver found it cut off,
- * starts again.
+ * Runs Tidemark nodes inside the test's JVM, with their data in a temporary directory.
+ *
+ * <pre>{@code
+ * try (TidemarkTestKit cluster = TidemarkTestKit.threeNodes().start()) {
+ *   cluster.createTopic("orders", 1);
+ *   int leader = cluster.leader("orders", 0);
+ *   cluster.kill(leader);
+ *   cluster.awaitOtherLeader("orders", 0, leader);
+ * }
+ * }</pre>
+ *
+ * <p>The nodes do not read {@code application.conf}, so configure them with {@link
+ * #withSettings(String)}. Each {@code with} method, and {@link #onStart}, returns a new test kit
+ * that has not been started. A node that the split brain resolver has downed is restarted
+ * automatically.
  *
  * <p>By default, the nodes exchange records over Tidemark's data connections, as they do in
  * production. A test that calls {@link #disconnect} or {@link #isolate} must create the test kit
@@ -44,30 +56,35 @@ public final class TidemarkTestKit extends TestCluster {
     this.application = application;
   }
 
-  /** A log of one node. */
+  /**
+   * Creates a test kit with one node, without starting it. Use it for tests that need no failover.
+   */
   public static TidemarkTestKit singleNode() {
     return new TidemarkTestKit(1, TestNodeSettings.NONE, false, (id, system) -> {});
   }
 
   /**
-   * Three nodes, any of which can be killed, stopped and restarted. To test network partitions as
-   * well, add {@link #withNetworkFaults}.
+   * Creates a test kit with three nodes, without starting it. Any node can be killed, stopped and
+   * restarted. To test network partitions as well, add {@link #withNetworkFaults}.
    */
   public static TidemarkTestKit threeNodes() {
     return new TidemarkTestKit(3, TestNodeSettings.NONE, false, (id, system) -> {});
   }
 
   /**
-   * With settings of the nodes and of the client's actor system, before the test kit's own.
+   * Adds settings for all nodes and for {@link #system}, which take precedence over the test kit's
+   * defaults.
    *
-   * @param settings as in {@code application.conf}
-   * @throws com.typesafe.config.ConfigException when they are not in that form
+   * @param settings HOCON text, as in {@code application.conf}
+   * @throws com.typesafe.config.ConfigException if the text cannot be parsed
    */
   public TidemarkTestKit withSettings(String settings) {
     return new TidemarkTestKit(size, this.settings.plus(settings), networkFaults, application);
   }
 
-  /** With settings for each node, by its ID. They override the settings for all nodes. */
+  /**
+   * Adds separate settings for each node ID, which take precedence over the settings for all nodes.
+   */
   public TidemarkTestKit withSettings(IntFunction<String> ofNode) {
     return new TidemarkTestKit(size, settings.plus(ofNode), networkFaults, application);
   }
@@ -154,10 +171,10 @@ public final class TidemarkTestKit extends TestCluster {
   }
 
   /**
-   * A node's actor system, as an application has it that embeds Tidemark; another one after a
-   * restart.
+   * Returns a node's actor system, as an application that embeds Tidemark would see it. After a
+   * restart, the node has a new actor system.
    *
-   * @throws IllegalStateException when the node does not run
+   * @throws IllegalStateException if the node is not running
    */
   public ActorSystem<Void> node(int id) {
     return nodes().get(checked(id));
@@ -168,7 +185,10 @@ public final class TidemarkTestKit extends TestCluster {
     return nodes().clientAddresses();
   }
 
-  /** {@code host:port} of each node's actor system, as in {@code tidemark.controller.voters}. */
+  /**
+   * Returns the address of each node's actor system as {@code host:port}, the form that {@code
+   * tidemark.controller.voters} uses.
+   */
   public List<String> remotingAddresses() {
     return nodes().addresses();
   }

@@ -1,7 +1,16 @@
 /**
- * Clusters for an application's tests, whose nodes a test can kill, restart and isolate. {@link
- * io.tidemark.testkit.TidemarkTestKit} runs them in the test's JVM, and {@link
- * io.tidemark.testkit.TidemarkProcesses} runs the application's main class in a JVM for each node.
+ * Tools for testing applications that use Tidemark, listed from the fastest to the most realistic.
+ *
+ * <ul>
+ *   <li>{@link MachineSamples} checks that a new release can still read the data of earlier
+ *       releases.
+ *   <li>{@link MachineTestKit} runs state machines in virtual time, optionally with simulated
+ *       faults.
+ *   <li>{@link TidemarkTestKit} runs real nodes in the test's JVM, where you can kill, restart and
+ *       isolate them.
+ *   <li>{@link TidemarkProcesses} runs your main class in one JVM per node. {@link Operator} adds
+ *       rolling deployments, scaling and disaster recovery.
+ * </ul>
  */
 @NullMarked
 package io.tidemark.testkit;
