@@ -82,7 +82,7 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
         .onMessage(TopicDescribed.class, this::onTopic)
         .onMessage(ReplicaMessage.Described.class, this::onReplica)
         .onMessage(ReplicaMessage.Reply.class, it -> onAnswer((CompactResponse) it.response()))
-        .onSignal(PostStop.class, it -> fail(ErrorCode.REQUEST_TIMED_OUT, "the client has ended"))
+        .onSignal(PostStop.class, it -> fail(ErrorCode.CLIENT_CLOSED, "the client has ended"))
         .build();
   }
 

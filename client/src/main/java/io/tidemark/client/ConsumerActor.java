@@ -569,15 +569,13 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     } else {
       failStream(
           new GroupException(
-              ErrorCode.REQUEST_TIMED_OUT,
+              ErrorCode.UNKNOWN_SERVER_ERROR,
               groupId,
               "the consumer has failed; see its log for the reason"));
     }
     GroupException ended =
         new GroupException(
-            ErrorCode.REQUEST_TIMED_OUT,
-            groupId,
-            "the consumer ended before the offset was committed");
+            ErrorCode.CLIENT_CLOSED, groupId, "the consumer ended before the offset was committed");
     commits.values().forEach(result -> result.completeExceptionally(ended));
     setup.ended().complete(Done.getInstance());
     return this;

@@ -70,7 +70,7 @@ record ConsumerHandle(
               if (!result.isDone()) {
                 result.completeExceptionally(
                     new GroupException(
-                        ErrorCode.REQUEST_TIMED_OUT,
+                        ErrorCode.CLIENT_CLOSED,
                         settings.groupId(),
                         "the consumer has already ended; commit offsets before it ends, and within restartOnFailures"));
               }

@@ -7,6 +7,8 @@ import io.tidemark.common.TidemarkException;
 /**
  * An unclean leader election removed records that had been read (KIP-320). From some offset on, the
  * partition now has different records.
+ *
+ * <p>The error code is {@link ErrorCode#OFFSET_OUT_OF_RANGE}.
  */
 public final class LogTruncationException extends TidemarkException {
   private final long offset;

@@ -3,7 +3,11 @@ package io.tidemark.client;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
-/** The log does not have the requested offset, or no longer has it. */
+/**
+ * The log does not have the requested offset, or no longer has it.
+ *
+ * <p>The error code is {@link ErrorCode#OFFSET_OUT_OF_RANGE}.
+ */
 public final class OffsetOutOfRangeException extends TidemarkException {
   private final long offset;
 

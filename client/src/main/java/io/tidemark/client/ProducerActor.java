@@ -324,7 +324,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     String reason = "the actor system has ended";
     performAll(core.failPending(reason));
     ProducerException failure =
-        new ProducerException(ErrorCode.REQUEST_TIMED_OUT, topic, -1, false, reason);
+        new ProducerException(ErrorCode.CLIENT_CLOSED, topic, -1, false, reason);
     if (stumbledOn != null && reported < given) {
       results.fail(stumbledOn, failure);
     }

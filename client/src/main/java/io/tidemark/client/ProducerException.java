@@ -3,7 +3,26 @@ package io.tidemark.client;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
-/** A record was not acknowledged, and the producer no longer tries. */
+/**
+ * A record was not acknowledged, and the producer no longer tries.
+ *
+ * <p>Expect these error codes:
+ *
+ * <ul>
+ *   <li>Rejected records: {@link ErrorCode#MESSAGE_TOO_LARGE}, {@link ErrorCode#INVALID_RECORD},
+ *       {@link ErrorCode#INVALID_TIMESTAMP}, {@link ErrorCode#INVALID_REQUEST}, {@link
+ *       ErrorCode#CORRUPT_MESSAGE}
+ *   <li>A wrong topic: {@link ErrorCode#UNKNOWN_TOPIC_OR_PARTITION}, {@link
+ *       ErrorCode#INVALID_TOPIC_EXCEPTION}
+ *   <li>Missing permissions: {@link ErrorCode#TOPIC_AUTHORIZATION_FAILED}, {@link
+ *       ErrorCode#CLUSTER_AUTHORIZATION_FAILED}
+ *   <li>Idempotence and transactions: {@link ErrorCode#OUT_OF_ORDER_SEQUENCE_NUMBER}, {@link
+ *       ErrorCode#INVALID_PRODUCER_EPOCH}, {@link ErrorCode#INVALID_TXN_STATE}, {@link
+ *       ErrorCode#TRANSACTION_ABORTABLE}
+ *   <li>Limits: {@link ErrorCode#OVERLOADED}, {@link ErrorCode#MEMORY_FULL}
+ *   <li>No result: {@link ErrorCode#REQUEST_TIMED_OUT}, {@link ErrorCode#CLIENT_CLOSED}
+ * </ul>
+ */
 public sealed class ProducerException extends TidemarkException permits BufferExhaustedException {
 
   private final String topic;

@@ -3,7 +3,21 @@ package io.tidemark.client;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
-/** A partition cannot be read, or a call did not finish within its time limit. */
+/**
+ * A partition cannot be read, or a call did not finish within its time limit.
+ *
+ * <p>Expect these error codes:
+ *
+ * <ul>
+ *   <li>Rejected requests: {@link ErrorCode#UNKNOWN_TOPIC_OR_PARTITION}, {@link
+ *       ErrorCode#UNKNOWN_TOPIC_ID}, {@link ErrorCode#TOPIC_AUTHORIZATION_FAILED}, {@link
+ *       ErrorCode#OVERLOADED}
+ *   <li>Unreadable data: {@link ErrorCode#KAFKA_STORAGE_ERROR}
+ *   <li>No result in time, reported with the code of the last attempt: {@link
+ *       ErrorCode#REQUEST_TIMED_OUT}, {@link ErrorCode#LEADER_NOT_AVAILABLE}, {@link
+ *       ErrorCode#NOT_LEADER_OR_FOLLOWER}, {@link ErrorCode#OFFSET_NOT_AVAILABLE}
+ * </ul>
+ */
 public final class ReadException extends TidemarkException {
 
   ReadException(ErrorCode error, String topic, int partition) {

@@ -165,8 +165,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     if (calls.size() >= MAX_CALLS) {
       String reason = MAX_CALLS + " calls of this reader are already waiting; try again later";
       call.result()
-          .completeExceptionally(
-              new ReadException(ErrorCode.REQUEST_TIMED_OUT, topic, partition, reason));
+          .completeExceptionally(new ReadException(ErrorCode.OVERLOADED, topic, partition, reason));
       return this;
     }
     Duration timeout = call.timeout();

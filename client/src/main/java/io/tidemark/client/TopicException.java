@@ -4,7 +4,29 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 import org.jspecify.annotations.Nullable;
 
-/** A request about a topic or the cluster failed. */
+/**
+ * A request about a topic or the cluster failed.
+ *
+ * <p>Expect these error codes:
+ *
+ * <ul>
+ *   <li>Unknown or duplicate names: {@link ErrorCode#UNKNOWN_TOPIC_OR_PARTITION}, {@link
+ *       ErrorCode#UNKNOWN_TOPIC_ID}, {@link ErrorCode#TOPIC_ALREADY_EXISTS}, {@link
+ *       ErrorCode#BROKER_ID_NOT_REGISTERED}
+ *   <li>Invalid arguments: {@link ErrorCode#INVALID_TOPIC_EXCEPTION}, {@link
+ *       ErrorCode#INVALID_PARTITIONS}, {@link ErrorCode#INVALID_REPLICATION_FACTOR}, {@link
+ *       ErrorCode#INVALID_REPLICA_ASSIGNMENT}, {@link ErrorCode#INVALID_CONFIG}, {@link
+ *       ErrorCode#INVALID_REQUEST}
+ *   <li>The state of the cluster: {@link ErrorCode#NO_REASSIGNMENT_IN_PROGRESS}, {@link
+ *       ErrorCode#PREFERRED_LEADER_NOT_AVAILABLE}, {@link
+ *       ErrorCode#ELIGIBLE_LEADERS_NOT_AVAILABLE}, {@link ErrorCode#UNSUPPORTED_VERSION}, {@link
+ *       ErrorCode#KAFKA_STORAGE_ERROR}
+ *   <li>Missing permissions: {@link ErrorCode#TOPIC_AUTHORIZATION_FAILED}, {@link
+ *       ErrorCode#CLUSTER_AUTHORIZATION_FAILED}
+ *   <li>No result: {@link ErrorCode#REQUEST_TIMED_OUT}, {@link ErrorCode#BROKER_NOT_AVAILABLE},
+ *       {@link ErrorCode#RESTORING}, {@link ErrorCode#CLIENT_CLOSED}
+ * </ul>
+ */
 public final class TopicException extends TidemarkException {
 
   static final String NOT_AUTHORIZED = "this client is not authorized for the topic; add an ACL";

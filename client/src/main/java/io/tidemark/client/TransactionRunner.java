@@ -19,7 +19,7 @@ import java.util.function.BiFunction;
 final class TransactionRunner {
   private static final int MAX_WAITING = 10_000;
   private static final TransactionEffect STOPPED =
-      new TransactionEffect.Unknown(ErrorCode.REQUEST_TIMED_OUT, "the actor system has ended");
+      new TransactionEffect.Unknown(ErrorCode.CLIENT_CLOSED, "the actor system has ended");
 
   private final String id;
   private final ActorRef<TransactionActor.Command> actor;
@@ -49,7 +49,7 @@ final class TransactionRunner {
           closed
               ? "the producer is closed"
               : MAX_WAITING + " transactions are waiting; wait for their results";
-      ErrorCode error = closed ? ErrorCode.CLIENT_CLOSED : ErrorCode.INVALID_REQUEST;
+      ErrorCode error = closed ? ErrorCode.CLIENT_CLOSED : ErrorCode.OVERLOADED;
       return write(transaction, new TransactionEffect.Aborted(error, reason));
     }
     waiting.incrementAndGet();

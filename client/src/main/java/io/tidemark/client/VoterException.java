@@ -3,7 +3,18 @@ package io.tidemark.client;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
-/** The voters of the controller quorum were not changed. */
+/**
+ * A request to add or remove a voter of the controller quorum has failed.
+ *
+ * <p>Expect these error codes:
+ *
+ * <ul>
+ *   <li>Rejected changes: {@link ErrorCode#DUPLICATE_VOTER}, {@link ErrorCode#VOTER_NOT_FOUND},
+ *       {@link ErrorCode#BROKER_ID_NOT_REGISTERED}, {@link ErrorCode#INVALID_REQUEST}, {@link
+ *       ErrorCode#CLUSTER_AUTHORIZATION_FAILED}
+ *   <li>No result, so the change may still take effect: {@link ErrorCode#REQUEST_TIMED_OUT}
+ * </ul>
+ */
 public final class VoterException extends TidemarkException {
 
   VoterException(ErrorCode error, int brokerId, String reason) {

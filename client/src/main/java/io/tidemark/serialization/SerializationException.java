@@ -4,7 +4,11 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 import java.util.Locale;
 
-/** A key or value cannot be serialized, or its bytes cannot be deserialized. */
+/**
+ * A key or value cannot be serialized, or its bytes cannot be deserialized.
+ *
+ * <p>The error code is {@link ErrorCode#SERIALIZATION_FAILED}.
+ */
 public final class SerializationException extends TidemarkException {
   private final RecordPart part;
   private final String topic;
@@ -18,7 +22,7 @@ public final class SerializationException extends TidemarkException {
   public SerializationException(
       RecordPart part, String topic, int partition, long offset, Throwable cause) {
     super(
-        offset < 0 ? ErrorCode.INVALID_REQUEST : ErrorCode.CORRUPT_MESSAGE,
+        ErrorCode.SERIALIZATION_FAILED,
         "the %s of a record %s cannot be %s: %s"
             .formatted(
                 part.name().toLowerCase(Locale.ROOT),

@@ -309,6 +309,7 @@ class ProducerTest {
 
     BufferExhaustedException refused =
         failureOf(BufferExhaustedException.class, producer.send(record(LARGE)));
+    assertEquals(ErrorCode.OVERLOADED, refused.error());
     broker.release();
 
     assertFalse(refused.mayBeWritten());

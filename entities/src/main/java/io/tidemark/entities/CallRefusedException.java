@@ -4,7 +4,11 @@ import akka.annotation.ApiMayChange;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
-/** {@code EntityCalls} has not sent a call, and never will. It is safe to repeat the call. */
+/**
+ * {@code EntityCalls} has not sent a call, and never will. It is safe to repeat the call.
+ *
+ * <p>The error code is {@link ErrorCode#OVERLOADED} or {@link ErrorCode#CLIENT_CLOSED}.
+ */
 @ApiMayChange
 public final class CallRefusedException extends TidemarkException {
   CallRefusedException(ErrorCode error, String entityId, String reason) {

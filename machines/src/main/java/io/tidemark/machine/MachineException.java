@@ -3,7 +3,24 @@ package io.tidemark.machine;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
-/** A call to a machine has failed. Check {@link #isOutcomeUnknown} before you repeat a command. */
+/**
+ * A call to a machine has failed. Check {@link #isOutcomeUnknown} before you repeat a command.
+ *
+ * <p>Expect these error codes:
+ *
+ * <ul>
+ *   <li>Mistakes in the application: {@link ErrorCode#HANDLER_FAILED}, {@link
+ *       ErrorCode#IDEMPOTENCY_KEY_REUSED}, {@link ErrorCode#INVALID_REQUEST}, {@link
+ *       ErrorCode#INVALID_PARTITIONS}, {@link ErrorCode#TOPIC_AUTHORIZATION_FAILED}
+ *   <li>Limits: {@link ErrorCode#MESSAGE_TOO_LARGE}, {@link ErrorCode#DISK_FULL}, {@link
+ *       ErrorCode#MEMORY_FULL}, {@link ErrorCode#OVERLOADED}
+ *   <li>Unavailable data: {@link ErrorCode#MACHINE_UNAVAILABLE}, {@link
+ *       ErrorCode#OFFSET_OUT_OF_RANGE}, {@link ErrorCode#UNKNOWN_TOPIC_ID}, {@link
+ *       ErrorCode#RESTORING}
+ *   <li>No result: {@link ErrorCode#REQUEST_TIMED_OUT}, {@link ErrorCode#SESSION_EXPIRED}, {@link
+ *       ErrorCode#CLIENT_CLOSED}
+ * </ul>
+ */
 public final class MachineException extends TidemarkException {
   private final boolean outcomeUnknown;
 

@@ -305,7 +305,7 @@ public final class JournalMigration {
    * Copies the remaining data, and succeeds only if both journals are equal. Stop all entities
    * first.
    *
-   * <p>The stage fails with {@link ErrorCode#INVALID_UPDATE_VERSION} if an entity writes meanwhile,
+   * <p>The stage fails with {@link ErrorCode#MIGRATION_NOT_READY} if an entity writes meanwhile,
    * or if an outbox or a projection with offsets in the source is behind. In that case, remove the
    * cause and call this method again.
    *

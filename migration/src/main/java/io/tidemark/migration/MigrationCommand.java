@@ -189,7 +189,7 @@ public final class MigrationCommand {
           return finish(migration);
         } catch (CompletionException e) {
           if (!(FailureCauses.cause(e) instanceof JournalException it)
-              || it.error() != ErrorCode.INVALID_UPDATE_VERSION) {
+              || it.error() != ErrorCode.MIGRATION_NOT_READY) {
             throw e;
           }
           out.printf("NOT finished. %s. The copy continues%n", it.getMessage());

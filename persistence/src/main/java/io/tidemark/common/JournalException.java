@@ -3,6 +3,25 @@ package io.tidemark.common;
 /**
  * A call of the replicated journal has failed. The message names the entity and the remedy. After
  * {@link ErrorCode#REQUEST_TIMED_OUT}, a write may be stored or not.
+ *
+ * <p>Expect these error codes:
+ *
+ * <ul>
+ *   <li>Conflicts with another writer: {@link ErrorCode#OUT_OF_ORDER_SEQUENCE_NUMBER}, {@link
+ *       ErrorCode#CONCURRENT_MODIFICATION}
+ *   <li>Missing or damaged data: {@link ErrorCode#EVENTS_DELETED}, {@link
+ *       ErrorCode#SNAPSHOT_NOT_FOUND}, {@link ErrorCode#OFFSET_OUT_OF_RANGE}, {@link
+ *       ErrorCode#CORRUPT_MESSAGE}, {@link ErrorCode#KAFKA_STORAGE_ERROR}
+ *   <li>Mistakes in the application: {@link ErrorCode#SERIALIZATION_FAILED}, {@link
+ *       ErrorCode#HANDLER_FAILED}, {@link ErrorCode#INVALID_REQUEST}, {@link
+ *       ErrorCode#INVALID_CONFIG}, {@link ErrorCode#INVALID_PARTITIONS}
+ *   <li>Limits: {@link ErrorCode#MESSAGE_TOO_LARGE}, {@link ErrorCode#DISK_FULL}, {@link
+ *       ErrorCode#MEMORY_FULL}, {@link ErrorCode#OVERLOADED}
+ *   <li>No result: {@link ErrorCode#REQUEST_TIMED_OUT}, {@link ErrorCode#SESSION_EXPIRED}, {@link
+ *       ErrorCode#CLIENT_CLOSED}, {@link ErrorCode#UNKNOWN_SERVER_ERROR}
+ *   <li>Journal migration: {@link ErrorCode#JOURNAL_FENCED}, {@link ErrorCode#MIGRATION_NOT_READY},
+ *       {@link ErrorCode#MIGRATION_MISMATCH}, {@link ErrorCode#EXTERNAL_JOURNAL_FAILED}
+ * </ul>
  */
 public final class JournalException extends TidemarkException {
   public JournalException(ErrorCode error, String message) {

@@ -1,6 +1,10 @@
 package io.tidemark.common;
 
-/** The storage directory cannot be used. The message names the directory and says what to do. */
+/**
+ * The storage directory cannot be used. The message names the directory and says what to do.
+ *
+ * <p>The error code is {@link ErrorCode#KAFKA_STORAGE_ERROR}.
+ */
 public final class StorageException extends TidemarkException {
   private static final long serialVersionUID = 1L;
 

@@ -23,7 +23,7 @@ public abstract class TidemarkException extends RuntimeException {
     return Objects.requireNonNullElse(super.getMessage(), error.name());
   }
 
-  /** The reason, with Kafka's name and number. */
+  /** Returns the reason for the failure. Each code explains its consequences and the remedy. */
   public ErrorCode error() {
     return error;
   }

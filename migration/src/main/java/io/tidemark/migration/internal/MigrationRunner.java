@@ -148,8 +148,8 @@ public final class MigrationRunner {
   }
 
   /**
-   * The last round. It fails with {@link ErrorCode#INVALID_UPDATE_VERSION} if it has come too
-   * early, and can then be repeated.
+   * The last round. It fails with {@link ErrorCode#MIGRATION_NOT_READY} if it has come too early,
+   * and can then be repeated.
    *
    * @param quiet the source must not change for at least this long
    * @return the projections that have handled all their events
@@ -209,7 +209,7 @@ public final class MigrationRunner {
   }
 
   private static JournalException tooEarly(String reason) {
-    return new JournalException(ErrorCode.INVALID_UPDATE_VERSION, reason);
+    return new JournalException(ErrorCode.MIGRATION_NOT_READY, reason);
   }
 
   private void disconnect() {
@@ -307,7 +307,7 @@ public final class MigrationRunner {
     }
     if (!failures.isEmpty()) {
       throw new JournalException(
-          ErrorCode.INVALID_RECORD,
+          ErrorCode.MIGRATION_MISMATCH,
           "%s. Entities that differ: %s. If the application has already worked on the target, keep the target: it has the newer data. Otherwise, as after a trial or an edit of copied events, begin again with an empty target"
               .formatted(
                   String.join(". ", failures.values().stream().limit(5).toList()),

@@ -359,7 +359,7 @@ class JournalScenariosTest {
                 }
               };
 
-          assertEquals(ErrorCode.INVALID_REQUEST, errorOf(other.recover(ID)));
+          assertEquals(ErrorCode.EVENTS_DELETED, errorOf(other.recover(ID)));
         });
   }
 

@@ -53,7 +53,7 @@ public final class EventEnvelopeFactory {
       return adapters.get(event.getClass()).fromJournal(event, stored.adapterManifest());
     } catch (Error e) {
       throw new JournalException(
-          ErrorCode.INVALID_RECORD,
+          ErrorCode.HANDLER_FAILED,
           "Entity %s: the event adapter fails at event %s. The record is intact; fix the adapter (%s)"
               .formatted(entity, stored.sequenceNr(), e),
           e);

@@ -118,7 +118,7 @@ public final class PayloadSerialization {
 
   private static JournalException unwritable(String persistenceId, Object value, Throwable e) {
     return new JournalException(
-        ErrorCode.INVALID_RECORD,
+        ErrorCode.SERIALIZATION_FAILED,
         ("Entity %s: cannot serialize a %s, and has written nothing. Give the class a serializer"
                 + " in akka.actor.serialization-bindings (%s)")
             .formatted(persistenceId, value.getClass().getName(), e),
@@ -128,7 +128,7 @@ public final class PayloadSerialization {
   private static JournalException unreadable(
       String persistenceId, SerializedPayload payload, Throwable e) {
     return new JournalException(
-        ErrorCode.INVALID_RECORD,
+        ErrorCode.SERIALIZATION_FAILED,
         ("Entity %s: cannot deserialize '%s' with the serializer %s. The record is intact; add"
                 + " that serializer, or a migration for the class (%s)")
             .formatted(persistenceId, payload.manifest(), payload.serializerId(), e),
@@ -145,7 +145,7 @@ public final class PayloadSerialization {
 
   /** Akka's own journals reject an event with this type, and applications may test for it. */
   static Throwable asRejection(Throwable failure) {
-    if (!(failure instanceof JournalException it) || it.error() != ErrorCode.INVALID_RECORD) {
+    if (!(failure instanceof JournalException it) || it.error() != ErrorCode.SERIALIZATION_FAILED) {
       return failure;
     }
     Exception rejection = new NotSerializableException(failure.getMessage());

@@ -84,7 +84,7 @@ public final class JournalSources {
 
   private static JournalException purged(StreamId id) {
     return new JournalException(
-        ErrorCode.INVALID_REQUEST,
+        ErrorCode.EVENTS_DELETED,
         "Entity %s: it was purged, and its numbers begin again. Start a new query at 1"
             .formatted(id.persistenceId()));
   }
@@ -127,7 +127,7 @@ public final class JournalSources {
 
   private static JournalException overtaken(StreamId id, long deletedTo) {
     return new JournalException(
-        ErrorCode.INVALID_REQUEST,
+        ErrorCode.EVENTS_DELETED,
         "Entity %s: its events up to %s were deleted while they were read; read again"
             .formatted(id.persistenceId(), deletedTo));
   }

@@ -12,9 +12,9 @@ public final class KafkaErrors {
     return switch (error) {
       case DISK_FULL -> Errors.KAFKA_STORAGE_ERROR.code();
       case MEMORY_FULL -> Errors.POLICY_VIOLATION.code();
-      case RESTORING -> Errors.REQUEST_TIMED_OUT.code();
-      case SNAPSHOT_NEEDED -> Errors.UNKNOWN_SERVER_ERROR.code();
-      default -> error.code();
+      case RESTORING, OVERLOADED -> Errors.REQUEST_TIMED_OUT.code();
+      // Tidemark's other codes mean nothing to Kafka's clients, and become UNKNOWN_SERVER_ERROR.
+      default -> Errors.forCode(error.code()).code();
     };
   }
 }

@@ -27,7 +27,6 @@ final class BlockingAwait {
       }
     }
     throw new JournalException(
-        ErrorCode.UNKNOWN_SERVER_ERROR,
-        "The node has ended; its log says why. Run the migration again");
+        ErrorCode.CLIENT_CLOSED, "The node has ended; its log says why. Run the migration again");
   }
 }

@@ -14,12 +14,14 @@ public final class MigrationErrors {
 
   public static JournalException ofEntity(String id, String difference) {
     return new JournalException(
-        ErrorCode.INVALID_RECORD, "Entity %s: %s".formatted(id, difference));
+        ErrorCode.MIGRATION_MISMATCH, "Entity %s: %s".formatted(id, difference));
   }
 
   /** Returns whether a change of the entity, while it was read, can be the cause. */
   public static boolean mayBeRace(Throwable failure) {
     return FailureCauses.cause(failure) instanceof JournalException it
-        && (it.error() == ErrorCode.INVALID_RECORD || it.error() == ErrorCode.INVALID_REQUEST);
+        && (it.error() == ErrorCode.MIGRATION_MISMATCH
+            || it.error() == ErrorCode.EVENTS_DELETED
+            || it.error() == ErrorCode.INVALID_REQUEST);
   }
 }

@@ -174,7 +174,7 @@ public final class PersistencePluginClient {
     } catch (CompletionException e) {
       Throwable cause = FailureCauses.cause(e);
       throw new JournalException(
-          cause instanceof JournalException it ? it.error() : ErrorCode.UNKNOWN_SERVER_ERROR,
+          cause instanceof JournalException it ? it.error() : ErrorCode.EXTERNAL_JOURNAL_FAILED,
           "Entity %s: the plugin %s has failed: %s".formatted(id, plugin, cause),
           cause);
     }

@@ -196,7 +196,7 @@ final class SqlDatabase {
     // The message of a batch would show an event's content.
     String reason = Objects.requireNonNullElse(cause.getNextException(), cause).getMessage();
     return new JournalException(
-        ErrorCode.UNKNOWN_SERVER_ERROR,
+        ErrorCode.EXTERNAL_JOURNAL_FAILED,
         "The database of %s has failed: %s. Fix that, and run the migration again"
             .formatted(setting, reason),
         cause);

@@ -536,8 +536,7 @@ public final class GroupMemberCore {
     left = true;
     failCommits(
         commits.refused(),
-        new Failed(
-            ErrorCode.REQUEST_TIMED_OUT, "the consumer ended before the offset was committed"),
+        new Failed(ErrorCode.CLIENT_CLOSED, "the consumer ended before the offset was committed"),
         out);
     out.add(new Left());
   }

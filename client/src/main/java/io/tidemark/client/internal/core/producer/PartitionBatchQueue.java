@@ -392,9 +392,9 @@ final class PartitionBatchQueue {
   /** Fails all batches, because the producer has ended. */
   void failPending(String reason, List<ProducerEffect> out) {
     while (!inFlight.isEmpty()) {
-      fail(inFlight.peek(), ErrorCode.REQUEST_TIMED_OUT, true, reason, out);
+      fail(inFlight.peek(), ErrorCode.CLIENT_CLOSED, true, reason, out);
     }
-    failWaiting(Long.MAX_VALUE, ErrorCode.REQUEST_TIMED_OUT, reason, out);
+    failWaiting(Long.MAX_VALUE, ErrorCode.CLIENT_CLOSED, reason, out);
   }
 
   void failWaiting(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {

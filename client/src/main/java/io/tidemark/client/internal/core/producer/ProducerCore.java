@@ -336,8 +336,7 @@ public final class ProducerCore {
     List<ProducerEffect> out = new ArrayList<>();
     String notFound =
         "%s before topic '%s' was found; check that it exists".formatted(reason, topic);
-    failEarly(
-        Long.MAX_VALUE, ErrorCode.REQUEST_TIMED_OUT, topicId == null ? notFound : reason, out);
+    failEarly(Long.MAX_VALUE, ErrorCode.CLIENT_CLOSED, topicId == null ? notFound : reason, out);
     queues.forEach(queue -> queue.failPending(reason, out));
     flushes.settle(out);
     return out;

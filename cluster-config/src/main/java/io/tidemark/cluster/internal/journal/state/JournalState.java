@@ -213,7 +213,7 @@ public final class JournalState implements ReplicatedState {
 
   private static ByteBuffer closed() {
     return Result.failure(
-        ErrorCode.INVALID_REQUEST,
+        ErrorCode.JOURNAL_FENCED,
         "a migration into this journal has not finished, or its entities have moved to another one. Nothing was written. To use this journal, stop the application, and run the migration into it until it prints Done");
   }
 

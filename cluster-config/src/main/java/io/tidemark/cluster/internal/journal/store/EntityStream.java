@@ -81,7 +81,7 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
               }
               if (number == JournalCommand.ANY || number == head.number()) {
                 throw failure(
-                    ErrorCode.INVALID_UPDATE_VERSION,
+                    ErrorCode.CONCURRENT_MODIFICATION,
                     "another node changes it at the same time. Nothing was written; try again");
               }
               return writerOf(head)
@@ -173,7 +173,7 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
   static boolean isOvertaken(Throwable failure) {
     return FailureCauses.cause(failure) instanceof JournalException it
         && (it.error() == ErrorCode.OFFSET_OUT_OF_RANGE
-            || it.error() == ErrorCode.INVALID_UPDATE_VERSION);
+            || it.error() == ErrorCode.CONCURRENT_MODIFICATION);
   }
 
   /** The most bytes that the values of one append can have. */

@@ -135,7 +135,7 @@ public final class EventReplay {
               }
               if (hasEmitted && deletedTo >= from) {
                 throw stream.failure(
-                    ErrorCode.INVALID_REQUEST,
+                    ErrorCode.EVENTS_DELETED,
                     "its events up to %s were deleted while they were read; read again"
                         .formatted(deletedTo));
               }
@@ -177,7 +177,7 @@ public final class EventReplay {
   }
 
   private JournalException purged() {
-    return stream.failure(ErrorCode.INVALID_REQUEST, "it was purged while its events were read");
+    return stream.failure(ErrorCode.EVENTS_DELETED, "it was purged while its events were read");
   }
 
   /** A deletion hides no event that follows it, even if a purge has lowered the numbers. */
