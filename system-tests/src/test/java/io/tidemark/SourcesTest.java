@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toCollection;
 import static java.util.stream.Collectors.toSet;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
@@ -39,6 +40,19 @@ class SourcesTest {
           "(?s)/\\*.*?\\*/|//[^\\n]*|\"\"\".*?\"\"\"|\"(?:\\\\.|[^\"\\\\])*+\"|'\\\\?.'"
               // A sealed type and its subtypes must name each other.
               + "|\\bpermits [^{]*");
+
+  private static final String SEARCH =
+      "contains|includes|startsWith|endsWith|indexOf|match|matches";
+  private static final Pattern TEST_OF_WORDING =
+      Pattern.compile(
+          // A search in a message, or a comparison of a message with a constant.
+          "\\b(?:getMessage|message|reason|step|what|why|advice|summary|problem)[()]*\\s*\\.(?:(?:"
+              + SEARCH
+              + ")\\(|equals\\((?:\"|[\\w.]*[A-Z]{3}\\)))"
+              // A comparison of any text with a phrase.
+              + "|\\.(?:equals|"
+              + SEARCH
+              + ")\\(\\s*[\"'][^\"'\\n]*[a-z.,:] ");
 
   /** A source file; {@code code} is its text without comments and literals. */
   private record Source(String module, String pkg, String name, String text, String code) {
@@ -189,6 +203,48 @@ class SourcesTest {
             SOURCES.stream()
                 .filter(it -> api.contains(it.pkg()))
                 .filter(it -> rule.matcher(it.text().replaceAll("(?s)<a\\s.*?</a>", "")).find())));
+  }
+
+  /** Messages are reworded freely, so code must decide by an enum, a flag or an exception type. */
+  @Test
+  void no_decision_depends_on_the_wording_of_a_message() {
+    assertEquals(
+        Set.of(
+            // Akka, the JDK and the AWS SDK report these cases only as text.
+            "NodeLogger",
+            "UnreadableFileException",
+            "S3ExceptionTranslator",
+            // They only avoid printing the same words twice.
+            "TopicException",
+            "FailureFormatter",
+            // It shortens stack traces for display.
+            "NodeProcessOutput"),
+        SOURCES.stream()
+            .filter(it -> TEST_OF_WORDING.matcher(it.text()).find())
+            .map(it -> it.name().substring(it.pkg().length() + 1))
+            .collect(toSet()));
+  }
+
+  @Test
+  void the_dashboard_does_not_depend_on_the_wording_of_a_message() throws IOException {
+    try (Stream<Path> files = Files.walk(Path.of("../management/src/main/resources"))) {
+      assertThat(files.filter(it -> it.toString().endsWith(".js")))
+          .isNotEmpty()
+          .allSatisfy(
+              it -> assertThat(Files.readString(it)).doesNotContainPattern(TEST_OF_WORDING));
+    }
+  }
+
+  @Test
+  void a_test_of_wording_is_detected() {
+    assertThat(
+            List.of(
+                "step.contains(BECAUSE)",
+                "it.what().equals(Checker.NEWER)",
+                "use.equals(\"in use\")",
+                "text.indexOf(\": \")",
+                "problem.text.includes('is down')"))
+        .allMatch(TEST_OF_WORDING.asPredicate());
   }
 
   /** The sources with such code, except those of programs that start nodes. */

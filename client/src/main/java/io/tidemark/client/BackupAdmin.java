@@ -151,7 +151,12 @@ public final class BackupAdmin {
       if (state.done()) {
         result.complete(
             new BackupTaskState(
-                state.error(), true, state.progress(), List.copyOf(backups), state.check()));
+                state.error(),
+                true,
+                state.progress(),
+                List.copyOf(backups),
+                state.check(),
+                state.warning()));
       } else if (!result.isDone()) {
         LATER.execute(this::poll);
       }

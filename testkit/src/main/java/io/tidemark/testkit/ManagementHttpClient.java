@@ -30,6 +30,19 @@ record ManagementHttpClient(int port) {
     }
   }
 
+  boolean isDrained(int id) {
+    try {
+      for (JsonNode node : JSON.readTree(get("/tidemark/api/status")).required("nodes")) {
+        if (node.required("id").asInt() == id) {
+          return node.required("drained").asBoolean();
+        }
+      }
+      return false;
+    } catch (IOException notYet) {
+      return false;
+    }
+  }
+
   ClusterStatus status() {
     try {
       JsonNode status = JSON.readTree(get("/tidemark/api/status"));

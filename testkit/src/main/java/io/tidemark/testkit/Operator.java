@@ -84,9 +84,11 @@ public final class Operator {
   public void removeNode(int id) {
     TidemarkAdmin admin = cluster.client().admin();
     InProcessNodes.await(admin.drainBroker(cluster.checked(id)));
-    awaitStatus(
-        id,
-        it -> it.problems().getOrDefault("DRAINING", "").contains("Node " + id + " is drained"));
+    ConditionPoller.until(
+        "node " + id + " to be drained",
+        TidemarkProcesses.START_TIMEOUT,
+        () -> status(id),
+        status -> cluster.management(id).isDrained(id));
     cluster.stop(id);
     cluster.nodes().remove(id);
     // The controller refuses until the node's session has ended.

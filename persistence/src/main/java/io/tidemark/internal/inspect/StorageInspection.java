@@ -94,9 +94,9 @@ public final class StorageInspection {
     return identity;
   }
 
-  /** Returns "closed", "in use", or "not closed" when the last process died without closing it. */
-  public String use() throws IOException {
-    return storage.use().name().toLowerCase(java.util.Locale.ROOT).replace('_', ' ');
+  /** Returns whether a process uses the directory, and otherwise whether it was closed cleanly. */
+  public ReadOnlyStorage.UsageState use() throws IOException {
+    return storage.use();
   }
 
   /** All persistence IDs, sorted. */

@@ -130,12 +130,12 @@ public record SecuritySettings(
       return read.fail(
           path,
           host,
-          "a loopback address, because Artery's port does not check tidemark.security.secret. Use TLS; or let only nodes reach that port, and set tidemark.security.insecure = on");
+          "a loopback address, because Artery's port does not check tidemark.security.secret. Use TLS; or let only nodes reach that port, and set tidemark.security.insecure = on (--insecure on the command line)");
     }
     return read.fail(
         path,
         host,
-        "a loopback address, because everybody who reaches this node could read and write all data. For another address, use TLS (docs/how-to/security.md), or set tidemark.security.insecure = on");
+        "a loopback address, because everybody who reaches this node could read and write all data. For another address, use TLS (docs/how-to/security.md), or set tidemark.security.insecure = on (--insecure on the command line)");
   }
 
   /** Akka's default, {@code <getHostAddress>}, is not: it depends on the machine. */

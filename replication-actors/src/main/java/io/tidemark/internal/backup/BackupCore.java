@@ -205,7 +205,7 @@ public final class BackupCore {
         () ->
             verifications.remove(task).answer =
                 new BackupTaskState(
-                    ErrorCode.NONE, true, check.progress(), List.of(), check.result());
+                    ErrorCode.NONE, true, check.progress(), List.of(), check.result(), false);
     continuousBackup.suspect(check.losses(), answer);
   }
 
@@ -221,7 +221,8 @@ public final class BackupCore {
         until == all.size(),
         state.progress(),
         List.copyOf(all.subList(from, until)),
-        state.check());
+        state.check(),
+        false);
   }
 
   /** Returns the IDs of the clients' requests that are being worked on. */

@@ -467,9 +467,7 @@ public class BrokerCore {
     }
     notifyReplicas(now, out);
     if (!leaves && !isGone()) {
-      readiness
-          .report(image, lifecycle.brokerEpoch(), now)
-          .ifPresent(message -> out.add(new Report(false, message)));
+      readiness.report(image, lifecycle.brokerEpoch(), now).ifPresent(out::add);
     }
     if (isGone() && leaves) {
       leaves = false;

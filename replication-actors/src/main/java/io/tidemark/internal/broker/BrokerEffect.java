@@ -76,6 +76,19 @@ public sealed interface BrokerEffect {
    */
   record RegistrationRejected(ErrorCode error, String reason) implements BrokerEffect {}
 
-  /** A message for the log. */
-  record Report(boolean error, String message) implements BrokerEffect {}
+  /**
+   * A message for the node's log.
+   *
+   * @param inHistory whether the message also appears among the cluster's recent events
+   */
+  record Report(boolean error, String message, boolean inHistory) implements BrokerEffect {
+    public Report(boolean error, String message) {
+      this(error, message, true);
+    }
+
+    /** A message about a change that the cluster's events already show in more detail. */
+    static Report logOnly(String message) {
+      return new Report(false, message, false);
+    }
+  }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.broker;
 
 import io.tidemark.common.PartitionState;
+import io.tidemark.internal.broker.BrokerEffect.Report;
 import io.tidemark.internal.metadata.MatchingPartitions;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -46,7 +47,7 @@ final class ReadinessReporter {
   }
 
   /** Returns a message when the state has changed. */
-  Optional<String> report(MetadataImage image, long brokerEpoch, long now) {
+  Optional<Report> report(MetadataImage image, long brokerEpoch, long now) {
     boolean waitsForOthers = readyAt != NEVER && !reported;
     if (image == seen && brokerEpoch == seenEpoch && !waitsForOthers) {
       return Optional.empty();
@@ -55,7 +56,7 @@ final class ReadinessReporter {
     seenEpoch = brokerEpoch;
     boolean serves = isInService(image.brokers().get(self), brokerEpoch);
     if (reported) {
-      return serves ? othersChanged(image) : Optional.of(outOfService());
+      return serves ? othersChanged(image) : Optional.of(new Report(false, outOfService()));
     }
     if (!serves || !behind.all().isEmpty() || image.backups().isClosed()) {
       readyAt = NEVER;
@@ -68,8 +69,10 @@ final class ReadinessReporter {
     }
     reported = true;
     return Optional.of(
-        "Node %s ready: %s of %s nodes, %s"
-            .formatted(self, up(image), all(image), replicas(image)));
+        new Report(
+            false,
+            "Node %s ready: %s of %s nodes, %s"
+                .formatted(self, up(image), all(image), replicas(image))));
   }
 
   private String outOfService() {
@@ -79,7 +82,7 @@ final class ReadinessReporter {
         .formatted(self);
   }
 
-  private Optional<String> othersChanged(MetadataImage image) {
+  private Optional<Report> othersChanged(MetadataImage image) {
     List<Integer> before = running;
     List<Integer> down = down(image);
     running = running(image);
@@ -87,8 +90,10 @@ final class ReadinessReporter {
     return running.equals(before)
         ? Optional.empty()
         : Optional.of(
-            "%s of %s nodes are running%s"
-                .formatted(up(image), all(image), down.isEmpty() ? "" : ", not running: " + down));
+            Report.logOnly(
+                "%s of %s nodes are running%s"
+                    .formatted(
+                        up(image), all(image), down.isEmpty() ? "" : ", not running: " + down)));
   }
 
   private static List<Integer> down(MetadataImage image) {

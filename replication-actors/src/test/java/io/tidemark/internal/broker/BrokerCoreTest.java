@@ -325,7 +325,7 @@ class BrokerCoreTest {
         effects.stream()
             .filter(it -> !isRequest(it) && !(it instanceof BrokerEffect.TakeView))
             .filter(it -> !(it instanceof BrokerEffect.RepairLog))
-            .filter(it -> !it.equals(new BrokerEffect.Report(false, "2 of 2 nodes are running")))
+            .filter(it -> !it.equals(BrokerEffect.Report.logOnly("2 of 2 nodes are running")))
             .toList();
     assertEquals(4, repair.size(), repair.toString());
     assertTrue(

@@ -3,6 +3,7 @@ package io.tidemark.internal.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.PartitionState;
+import io.tidemark.internal.broker.BrokerEffect.Report;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -32,13 +33,13 @@ class ReadinessReporterTest {
     partition(0, List.of(1, 2));
     partition(1, List.of(2));
 
-    assertEquals(Optional.empty(), readiness.report(image, epoch, 0));
+    assertEquals(Optional.empty(), readiness.report(image, epoch, 0).map(Report::message));
     partition(1, List.of(1, 2));
-    assertEquals(Optional.empty(), readiness.report(image, epoch, SECOND));
+    assertEquals(Optional.empty(), readiness.report(image, epoch, SECOND).map(Report::message));
     starts(3);
     Optional<String> ready = Optional.of("Node 1 ready: 3 of 3 nodes, 2 of its 2 replicas in sync");
-    assertEquals(ready, readiness.report(image, epoch, 2 * SECOND));
-    assertEquals(Optional.empty(), readiness.report(image, epoch, 3 * SECOND));
+    assertEquals(ready, readiness.report(image, epoch, 2 * SECOND).map(Report::message));
+    assertEquals(Optional.empty(), readiness.report(image, epoch, 3 * SECOND).map(Report::message));
   }
 
   @Test
@@ -46,9 +47,9 @@ class ReadinessReporterTest {
     long epoch = starts(1);
     starts(2);
 
-    assertEquals(Optional.empty(), readiness.report(image, epoch, 0));
+    assertEquals(Optional.empty(), readiness.report(image, epoch, 0).map(Report::message));
     Optional<String> ready = Optional.of("Node 1 ready: 2 of 3 nodes, 0 of its 0 replicas in sync");
-    assertEquals(ready, readiness.report(image, epoch, 5 * SECOND));
+    assertEquals(ready, readiness.report(image, epoch, 5 * SECOND).map(Report::message));
   }
 
   @Test
@@ -57,7 +58,7 @@ class ReadinessReporterTest {
     starts(2);
     starts(3);
     Optional<String> ready = Optional.of("Node 1 ready: 3 of 3 nodes, 0 of its 0 replicas in sync");
-    assertEquals(ready, readiness.report(image, epoch, 0));
+    assertEquals(ready, readiness.report(image, epoch, 0).map(Report::message));
 
     apply(new BrokerFenced(1, epoch, false));
 
@@ -65,10 +66,10 @@ class ReadinessReporterTest {
         Optional.of(
             "Node 1 is out of service, because the controller received no heartbeat in time. It returns"
                 + " to service automatically"),
-        readiness.report(image, epoch, SECOND));
-    assertEquals(Optional.empty(), readiness.report(image, epoch, SECOND));
+        readiness.report(image, epoch, SECOND).map(Report::message));
+    assertEquals(Optional.empty(), readiness.report(image, epoch, SECOND).map(Report::message));
     apply(new BrokerUnfenced(1, epoch));
-    assertEquals(ready, readiness.report(image, epoch, 2 * SECOND));
+    assertEquals(ready, readiness.report(image, epoch, 2 * SECOND).map(Report::message));
   }
 
   @Test
@@ -82,10 +83,12 @@ class ReadinessReporterTest {
 
     assertEquals(
         Optional.of("2 of 3 nodes are running, not running: [3]"),
-        readiness.report(image, epoch, SECOND));
-    assertEquals(Optional.empty(), readiness.report(image, epoch, SECOND));
+        readiness.report(image, epoch, SECOND).map(Report::message));
+    assertEquals(Optional.empty(), readiness.report(image, epoch, SECOND).map(Report::message));
     apply(new BrokerUnfenced(3, other));
-    assertEquals(Optional.of("3 of 3 nodes are running"), readiness.report(image, epoch, SECOND));
+    assertEquals(
+        Optional.of(Report.logOnly("3 of 3 nodes are running")),
+        readiness.report(image, epoch, SECOND));
   }
 
   /** Returns the broker's epoch. */

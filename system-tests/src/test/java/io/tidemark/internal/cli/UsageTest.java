@@ -76,7 +76,7 @@ class UsageTest {
         "node --id 1 --dir d --port 70000 --seed h:1 | --port 70000; allowed: 1 to 65535",
         "node --id -1 --dir d --port 1 --seed h:1 | tidemark.broker.id is -1; allowed: 0 to",
         "node --id 1 --dir d --port 1 --seed host | --seed host; allowed: host:port",
-        "node --id 1 --dir d --port 1 --seed h:1 --host 0.0.0.0 | give --insecure to allow it",
+        "node --id 1 --dir d --port 1 --seed h:1 --host 0.0.0.0 | --insecure on the command line",
         "node --id 1 --dir d --port 1 --seed h:1 --config none | --config none: no such file",
         "node --id 1 --dir d --port 1 --seed h:1 --config FILE | FILE",
       })

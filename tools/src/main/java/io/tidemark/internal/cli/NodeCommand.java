@@ -277,9 +277,7 @@ final class NodeCommand implements Callable<Integer> {
       Tidemark.checkSettings(resolved);
       return resolved;
     } catch (ConfigException | IllegalArgumentException e) {
-      throw wrong(
-          e.getMessage()
-              .replace("set tidemark.security.insecure = on", "give --insecure to allow it"));
+      throw wrong(e.getMessage());
     }
   }
 

@@ -33,7 +33,8 @@ final class BackupRoutes {
       boolean done,
       BackupProgress progress,
       List<Backup> backups,
-      BackupCheck check) {}
+      BackupCheck check,
+      boolean warning) {}
 
   private BackupRoutes() {}
 
@@ -90,7 +91,7 @@ final class BackupRoutes {
       next = last.clusterId() + "_" + last.id() + "_" + last.timeMs();
     }
     return new TaskResponse(
-        id, next, state.done(), state.progress(), state.backups(), state.check());
+        id, next, state.done(), state.progress(), state.backups(), state.check(), state.warning());
   }
 
   private static Backup after(ApiRequest request) {

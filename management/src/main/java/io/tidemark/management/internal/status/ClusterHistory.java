@@ -206,10 +206,8 @@ public final class ClusterHistory {
     return line.split("\\. ", 2)[0].replaceAll("broker(?= \\d)", "node");
   }
 
-  /** Leaves out the counts of running nodes: the events of fencing say it more exactly. */
   private static Stream<ClusterHistoryEvent> noticesOf(NodeObservation peer) {
     return peer.report().broker().notices().stream()
-        .filter(it -> !it.message().contains("nodes are running"))
         .map(
             it ->
                 new ClusterHistoryEvent(

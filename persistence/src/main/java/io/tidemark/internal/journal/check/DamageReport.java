@@ -9,4 +9,18 @@ import java.nio.file.Path;
  * @param sequenceNr the first affected sequence number
  * @param what description of the damage
  */
-public record DamageReport(Path file, long position, long sequenceNr, String what) {}
+public record DamageReport(Path file, long position, long sequenceNr, String what, Kind kind) {
+  /** The cases that the scrubber must tell apart. */
+  public enum Kind {
+    /** The log's content is damaged or incomplete. */
+    UNREADABLE,
+    /** The file of a segment that an open log relies on does not exist. */
+    MISSING_FILE,
+    /** The segment is intact, but a newer release wrote it, so its entries cannot be read. */
+    NEWER_FORMAT
+  }
+
+  public DamageReport(Path file, long position, long sequenceNr, String what) {
+    this(file, position, sequenceNr, what, Kind.UNREADABLE);
+  }
+}

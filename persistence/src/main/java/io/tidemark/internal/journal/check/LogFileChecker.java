@@ -28,8 +28,6 @@ import java.util.stream.Stream;
  * later one is reported as an unfinished write, which the node's next start will truncate.
  */
 final class LogFileChecker {
-  /** Reported like damage because later entries cannot be read, although the segment is intact. */
-  static final String NEWER = "a segment of a newer version";
 
   private static final int OPEN_FILES = 2;
 
@@ -172,9 +170,12 @@ final class LogFileChecker {
       Optional<SegmentHeader> header = SegmentHeader.of(file, bytes, size);
       if (header.isEmpty()) {
         boolean newer = SegmentHeader.isNewer(bytes);
-        String what = newer ? NEWER : "unreadable segment header";
+        DamageReport.Kind kind =
+            newer ? DamageReport.Kind.NEWER_FORMAT : DamageReport.Kind.UNREADABLE;
+        String what = newer ? "a segment of a newer version" : "unreadable segment header";
         return Optional.of(
-            new DamageReport(file, 0, Math.max(1, SegmentFiles.firstSequenceNrIn(file)), what));
+            new DamageReport(
+                file, 0, Math.max(1, SegmentFiles.firstSequenceNrIn(file)), what, kind));
       }
       segments.add(new Segment(files, file, header.get(), size));
     }

@@ -169,7 +169,7 @@ public final class StorageScrubber {
       LogCheckResult found =
           new LogFileChecker(logs.folder(id), (entry, file, at) -> {}, this::pace).check();
       if (!logs.isOpen(id)) {
-        return found.damage().filter(it -> !it.what().equals(LogFileChecker.NEWER));
+        return found.damage().filter(it -> it.kind() != DamageReport.Kind.NEWER_FORMAT);
       }
     }
     try {
@@ -186,7 +186,9 @@ public final class StorageScrubber {
       }
       return Optional.empty();
     } catch (DamagedLogException e) {
-      return Optional.of(new DamageReport(e.file(), e.position(), e.sequenceNr(), e.what()));
+      DamageReport.Kind kind =
+          e.isFileMissing() ? DamageReport.Kind.MISSING_FILE : DamageReport.Kind.UNREADABLE;
+      return Optional.of(new DamageReport(e.file(), e.position(), e.sequenceNr(), e.what(), kind));
     }
   }
 
@@ -203,7 +205,7 @@ public final class StorageScrubber {
   }
 
   private void report(String id, DamageReport damage) throws IOException {
-    if (!damage.what().equals(DamagedLogException.MISSING) && !DurableFiles.exists(damage.file())) {
+    if (damage.kind() != DamageReport.Kind.MISSING_FILE && !DurableFiles.exists(damage.file())) {
       // The log was moved to the folder of damaged logs while it was read, and a new log took
       // its place.
       return;

@@ -12,16 +12,24 @@ import java.nio.file.Path;
 public final class DamagedLogException extends IOException implements LogDamage {
   private static final long serialVersionUID = 1L;
 
-  /** The description of a segment whose file does not exist. */
-  public static final String MISSING = "missing file";
-
   private final transient Path file;
   private final long position;
   private final long sequenceNr;
   private final String what;
+  private final boolean fileMissing;
 
   DamagedLogException(
       String persistenceId, Path file, long position, long sequenceNr, String what) {
+    this(persistenceId, file, position, sequenceNr, what, false);
+  }
+
+  private DamagedLogException(
+      String persistenceId,
+      Path file,
+      long position,
+      long sequenceNr,
+      String what,
+      boolean fileMissing) {
     super(
         "Log of ["
             + persistenceId
@@ -39,11 +47,12 @@ public final class DamagedLogException extends IOException implements LogDamage 
     this.position = position;
     this.sequenceNr = sequenceNr;
     this.what = what;
+    this.fileMissing = fileMissing;
   }
 
   static DamagedLogException missing(String persistenceId, Segment segment) {
     return new DamagedLogException(
-        persistenceId, segment.file, 0, segment.header.firstSequenceNr(), MISSING);
+        persistenceId, segment.file, 0, segment.header.firstSequenceNr(), "missing file", true);
   }
 
   /** Description of the damage. */
@@ -64,5 +73,10 @@ public final class DamagedLogException extends IOException implements LogDamage 
   /** The first unreadable sequence number. */
   public long sequenceNr() {
     return sequenceNr;
+  }
+
+  /** Returns whether the damage is that a segment's file does not exist. */
+  public boolean isFileMissing() {
+    return fileMissing;
   }
 }

@@ -90,13 +90,16 @@ public sealed interface ControllerResponse extends Response {
    * @param done false while the task runs, or has more backups to list
    * @param backups the one that was taken or restored, or the next ones of a list
    * @param check the result of a check that is done; otherwise null
+   * @param warning whether the task is done, and its last step is a warning that the operator
+   *     should see
    */
   record BackupTaskState(
       ErrorCode error,
       boolean done,
       BackupProgress progress,
       List<Backup> backups,
-      BackupCheck check)
+      BackupCheck check,
+      boolean warning)
       implements ControllerResponse {}
 
   record BackupsDescribed(ErrorCode error, BackupStatus status) implements ControllerResponse {}

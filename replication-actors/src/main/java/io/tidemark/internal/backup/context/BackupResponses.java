@@ -19,12 +19,12 @@ public final class BackupResponses {
   private BackupResponses() {}
 
   public static ControllerResponse running(BackupProgress progress) {
-    return new BackupTaskState(ErrorCode.NONE, false, progress, List.of(), null);
+    return new BackupTaskState(ErrorCode.NONE, false, progress, List.of(), null, false);
   }
 
   public static ControllerResponse done(List<Backup> backups, long total) {
     return new BackupTaskState(
-        ErrorCode.NONE, true, new BackupProgress("done", total, total), backups, null);
+        ErrorCode.NONE, true, new BackupProgress("done", total, total), backups, null, false);
   }
 
   /** The last step names the partitions that are older than the backup. */
@@ -36,7 +36,8 @@ public final class BackupResponses {
         true,
         new BackupProgress(step, total, total),
         List.of(manifest.backup()),
-        null);
+        null,
+        !manifest.older().isEmpty());
   }
 
   public static ControllerResponse failed(RuntimeException failure) {

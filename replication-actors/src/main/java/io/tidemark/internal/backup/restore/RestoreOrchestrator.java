@@ -45,9 +45,6 @@ public final class RestoreOrchestrator {
   /** A client that waits for a restore learns of its end within this time. */
   private static final long ANSWER_MS = 60_000;
 
-  /** Each step that waits or retries names its reason. */
-  private static final String BECAUSE = ", because ";
-
   private static final int MAX_CALLS = 32;
 
   private record Chosen(SelectedBackup choice, RestoreOrigin origin) {}
@@ -84,6 +81,9 @@ public final class RestoreOrchestrator {
   private BackupManifest manifest;
   private RestoreProgressTracker progressTracker;
   private String step = "";
+
+  /** Whether {@link #step} describes a failure that is being retried, rather than progress. */
+  private boolean retrying;
 
   /** Names a missing or damaged object; null for none. */
   private String lostObject;
@@ -153,7 +153,7 @@ public final class RestoreOrchestrator {
 
   /** Why the running restore makes no progress; null if it does. */
   String problem() {
-    return lostObject == null && step.contains(BECAUSE) ? step : lostObject;
+    return lostObject == null && retrying ? step : lostObject;
   }
 
   public ControllerResponse answer(UUID id, BackupTask task) {
@@ -187,7 +187,10 @@ public final class RestoreOrchestrator {
           ErrorCode.INVALID_REQUEST, "another restore is running; wait for its end, or cancel it");
     }
     if (!state.running()) {
-      step = pendingRequest == null ? "looking for the backup" : step;
+      if (pendingRequest == null) {
+        step = "looking for the backup";
+        retrying = false;
+      }
       pendingRequest = new TaskRequest(id, task);
     }
     return BackupResponses.running(
@@ -339,7 +342,7 @@ public final class RestoreOrchestrator {
           } else if (pendingRequest != null && !failed.error().isRetriable()) {
             refuse(failed);
           } else {
-            pause("waiting, because " + failed.message(), settings.holdMs());
+            retryLater("waiting, because " + failed.message(), settings.holdMs());
           }
         });
   }
@@ -363,17 +366,23 @@ public final class RestoreOrchestrator {
   }
 
   private void storeFailed(RuntimeException failure) {
-    lostObject =
-        failure instanceof ObjectStoreException it && !it.isLost() ? null : failure.getMessage();
-    pause("retrying, because " + failure.getMessage(), settings.timeoutMs());
+    lostObject = failure instanceof ObjectStoreException it && !it.isLost() ? null : failure.getMessage();
+    retryLater("retrying, because " + failure.getMessage(), settings.timeoutMs());
   }
 
   private void polled(RestoreProgressTracker.Poll poll) {
     lostObject = poll.lost();
     pause(poll.step(), poll.pauseMs());
+    retrying = poll.retrying();
+  }
+
+  private void retryLater(String reason, long ms) {
+    pause(reason, ms);
+    retrying = true;
   }
 
   private void pause(String reason, long ms) {
+    retrying = false;
     step = BackupResponses.shortened(reason);
     stepAt = port.nowMs() + ms;
     busy = false;

@@ -33,9 +33,10 @@ import java.util.function.Consumer;
 final class RestoreProgressTracker {
 
   /**
+   * @param retrying whether {@code step} describes a failure that is being retried
    * @param lost names a missing or damaged object; null for none
    */
-  record Poll(String step, String lost, long pauseMs) {}
+  record Poll(String step, boolean retrying, String lost, long pauseMs) {}
 
   /** Leaves room for other requests among those that wait for the quorum. */
   private static final int MAX_OPENING = 100;
@@ -107,6 +108,7 @@ final class RestoreProgressTracker {
       Iterator<BackupResponse> answers,
       long pauseMs) {
     String step = "reading the backup";
+    boolean retrying = false;
     String lost = null;
     long left = 0;
     for (TopicImage topic : topics) {
@@ -117,7 +119,10 @@ final class RestoreProgressTracker {
         List<Integer> live = BackupChanges.liveReplicas(id, image);
         long slowest = live.isEmpty() ? 0 : range.end();
         complete &= !live.isEmpty();
-        step = live.isEmpty() ? "waiting for a node with a replica of " + image.nameOf(id) : step;
+        if (live.isEmpty()) {
+          step = "waiting for a node with a replica of " + image.nameOf(id);
+          retrying = false;
+        }
         for (int broker : live) {
           BackupResponse answer = answers.next();
           complete &= answer.error() == ErrorCode.NONE;
@@ -129,6 +134,7 @@ final class RestoreProgressTracker {
           } else if (answer.error() == ErrorCode.OFFSET_NOT_AVAILABLE
               && !answer.message().isEmpty()) {
             step = "broker %s retries, because %s".formatted(broker, answer.message());
+            retrying = true;
           }
         }
         left += range.end() - Math.max(range.start(), slowest);
@@ -137,12 +143,13 @@ final class RestoreProgressTracker {
           && BackupLogReader.staysTiered(topic.id(), restore, manifest)
           && !tieredCopier.haveCopied(topic)) {
         step = tieredCopier.step();
+        retrying = tieredCopier.isRetrying();
         lost = lost == null ? tieredCopier.lost() : lost;
       } else if (complete && opening.size() < MAX_OPENING && opening.add(topic.id())) {
         port.decide(BackupChanges.open(topic, image), answer -> opening.remove(topic.id()));
       }
     }
     remainingOffsets = Math.min(remainingOffsets, left);
-    return new Poll(step, lost, pauseMs);
+    return new Poll(step, retrying, lost, pauseMs);
   }
 }

@@ -112,6 +112,10 @@ final class TieredObjectCopier {
     }
   }
 
+  boolean isRetrying() {
+    return failure != null;
+  }
+
   String step() {
     return failure == null
         ? "copying the objects of tiered topics; %s are left".formatted(queue.size() + running)

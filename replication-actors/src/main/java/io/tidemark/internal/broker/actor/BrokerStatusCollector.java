@@ -30,6 +30,9 @@ final class BrokerStatusCollector {
   }
 
   void reported(BrokerEffect.Report report, long timeMs) {
+    if (!report.inHistory()) {
+      return;
+    }
     if (notices.size() == MAX_NOTICES) {
       notices.removeFirst();
     }

@@ -126,6 +126,7 @@ class TieredObjectCopierTest {
     port.runOffloaded();
 
     assertEquals("retrying, because access denied", copies.step());
+    assertTrue(copies.isRetrying());
     assertNull(copies.lost());
     copyFailure = null;
     assertNextAttemptCopies(object);

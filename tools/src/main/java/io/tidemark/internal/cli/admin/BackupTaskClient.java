@@ -62,7 +62,7 @@ public final class BackupTaskClient {
         backups.addAll(List.of(mapper.treeToValue(answer.get("backups"), Backup[].class)));
         if (answer.get("done").asBoolean()) {
           String step = answer.get("progress").get("step").asText();
-          if (step.startsWith("done, ")) {
+          if (answer.path("warning").asBoolean()) {
             progress.end();
             System.err.println(printable(step));
           }

@@ -9,12 +9,14 @@ import io.tidemark.internal.inspect.InspectedEntry;
 import io.tidemark.internal.inspect.InspectedSnapshot;
 import io.tidemark.internal.inspect.LogInspectionReport;
 import io.tidemark.internal.inspect.StorageInspection;
+import io.tidemark.internal.journal.check.ReadOnlyStorage.UsageState;
 import io.tidemark.internal.record.RecordBatch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -80,16 +82,17 @@ final class LogInspectionRun {
       return;
     }
     StorageInspection storage = StorageInspection.open(directory);
-    String use = storage.use();
-    if (!use.equals("closed")) {
+    UsageState use = storage.use();
+    if (use != UsageState.CLOSED) {
       progress.report(
           directory
-              + (use.equals("in use")
+              + (use == UsageState.IN_USE
                   ? ": in use; what is written meanwhile may be missing"
                   : ": was not closed by its last user; its next start may cut what is"
                       + " unfinished"));
     }
-    out.directory(directory.toString(), storage.identity(), use, PartitionNames.in(storage));
+    String useText = use.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    out.directory(directory.toString(), storage.identity(), useText, PartitionNames.in(storage));
     for (String folder : storage.namelessFolders()) {
       damages++;
       out.unreadable(folder, "the persistence id is not known: the file 'id' is missing or wrong");

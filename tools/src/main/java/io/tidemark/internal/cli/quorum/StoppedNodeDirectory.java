@@ -1,6 +1,7 @@
 package io.tidemark.internal.cli.quorum;
 
 import io.tidemark.internal.inspect.StorageInspection;
+import io.tidemark.internal.journal.check.ReadOnlyStorage.UsageState;
 import io.tidemark.internal.journal.directory.DirectoryIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,7 +32,7 @@ final class StoppedNodeDirectory {
   StoredQuorumLog openQuorumLog() throws IOException {
     check(StorageInspection.isStorage(directory), "not a storage directory of a node");
     StorageInspection storage = StorageInspection.open(directory);
-    check(!storage.use().equals("in use"), "in use; stop its node first");
+    check(storage.use() != UsageState.IN_USE, "in use; stop its node first");
     int broker = DirectoryIdentity.read(directory).brokerId().orElse(-1);
     check(
         storage.persistenceIds().contains(StoredQuorumLog.idOf(broker)),

@@ -48,6 +48,7 @@ public record ClusterStatusReport(
   public record LastBackup(long ageMs, long lastCompleteMs) {}
 
   /**
+   * @param drained whether the node was asked to drain, and has no replicas and no vote left
    * @param inSync how many of its replicas are in sync, leaders included
    * @param maxLevel the highest feature level that its version supports
    * @param disk null when the node does not answer
@@ -59,6 +60,7 @@ public record ClusterStatusReport(
       int maxLevel,
       ClusterView.State state,
       NodeState.Mode mode,
+      boolean drained,
       boolean controller,
       boolean voter,
       long leaders,
@@ -133,6 +135,7 @@ public record ClusterStatusReport(
         view.image().versions().of(id).maxLevel(),
         view.stateOf(broker),
         view.image().nodes().of(id).mode(),
+        view.image().nodes().of(id).mode() == NodeState.Mode.DRAINING && view.mayStop(id),
         view.controller() == id,
         view.isVoter(id),
         states.stream().filter(it -> it.leader() == id).count(),

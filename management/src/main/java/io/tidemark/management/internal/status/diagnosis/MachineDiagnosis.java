@@ -31,22 +31,24 @@ final class MachineDiagnosis {
     first(report, it -> it.state().unavailable() > 0)
         .map(
             it ->
-                Kind.MACHINE_FAILED.of(
-                    "Node %s cannot serve %s of type '%s'.%s",
-                    node,
-                    QuantityFormatter.count(it.state().unavailable(), "machine"),
-                    it.state().type(),
-                    example(it)))
+                Kind.MACHINE_FAILED
+                    .of(
+                        "Node %s cannot serve %s of type '%s'.",
+                        node,
+                        QuantityFormatter.count(it.state().unavailable(), "machine"),
+                        it.state().type())
+                    .withData(example(it)))
         .ifPresent(found::add);
     first(report, it -> it.state().divergences() > 0)
         .map(
             it ->
-                Kind.MACHINE_DIVERGED.of(
-                    "On node %s, machines of type '%s' differed from the leader's in %s.%s",
-                    node,
-                    it.state().type(),
-                    QuantityFormatter.count(it.state().divergences(), "comparison"),
-                    example(it)))
+                Kind.MACHINE_DIVERGED
+                    .of(
+                        "On node %s, machines of type '%s' differed from the leader's in %s.",
+                        node,
+                        it.state().type(),
+                        QuantityFormatter.count(it.state().divergences(), "comparison"))
+                    .withData(example(it)))
         .ifPresent(found::add);
     first(report, it -> it.state().parked() > 0)
         .map(it -> parked(node, it.state(), report))
@@ -96,18 +98,18 @@ final class MachineDiagnosis {
             .mapToLong(MachinesStatus::parked)
             .sum();
     ParkedWorkEntry oldest = first.oldestParked();
-    return Kind.WORK_PARKED.of(
-        "Node %s has parked %s of type '%s'.%s",
-        node,
-        QuantityFormatter.count(all, "work item"),
-        first.type(),
-        oldest == null
-            ? ""
-            : " The %s of machine '%s' fails: %s"
-                .formatted(
-                    ParkedWorkEntry.nameOf(oldest.key()),
-                    oldest.id(),
-                    oldest.reason().lines().findFirst().orElse("")));
+    return Kind.WORK_PARKED
+        .of(
+            "Node %s has parked %s of type '%s'.",
+            node, QuantityFormatter.count(all, "work item"), first.type())
+        .withData(
+            oldest == null
+                ? ""
+                : "The %s of machine '%s' fails: %s"
+                    .formatted(
+                        ParkedWorkEntry.nameOf(oldest.key()),
+                        oldest.id(),
+                        oldest.reason().lines().findFirst().orElse("")));
   }
 
   private static Optional<MachineReplicaReport> first(
@@ -118,7 +120,7 @@ final class MachineDiagnosis {
   private static String example(MachineReplicaReport replica) {
     return replica.state().problems().entrySet().stream()
         .findFirst()
-        .map(it -> " Machine '%s': %s".formatted(it.getKey(), it.getValue()))
+        .map(it -> "Machine '%s': %s".formatted(it.getKey(), it.getValue()))
         .orElse("");
   }
 }

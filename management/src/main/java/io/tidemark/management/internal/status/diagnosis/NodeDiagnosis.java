@@ -233,8 +233,9 @@ final class NodeDiagnosis {
         .limit(MAX_FAILURES)
         .map(
             it ->
-                Kind.BACKGROUND_TASK_FAILED.of(
-                    "%s fails on node %s: %s", it.work(), id, it.reason()))
+                Kind.BACKGROUND_TASK_FAILED
+                    .of("%s fails on node %s.", it.work(), id)
+                    .withData("Cause: " + it.reason()))
         .forEach(found::add);
   }
 

@@ -7,21 +7,23 @@ import java.util.Locale;
  * Something that is wrong now.
  *
  * @param kind for scripts
- * @param text says what is wrong
+ * @param summary says what is wrong, without any of the application's data
+ * @param text the summary, followed by details that may quote the application's data
  * @param advice says what to do
  */
-public record Problem(Kind kind, Severity severity, String text, String advice) {
+public record Problem(Kind kind, Severity severity, String summary, String text, String advice) {
+  /** Adds details that only callers who may read the application's data are allowed to see. */
+  Problem withData(String details) {
+    return details.isEmpty()
+        ? this
+        : new Problem(kind, severity, summary, summary + " " + details, advice);
+  }
 
   /** The same without the application's IDs and exceptions, which may quote its records. */
   Problem withoutData() {
-    int end =
-        switch (kind) {
-          case WORK_PARKED, MACHINE_FAILED, MACHINE_DIVERGED -> text.indexOf(". ");
-          case BACKGROUND_TASK_FAILED -> text.indexOf(": ");
-          default -> -1;
-        };
-    String hint = ". The details need a login that may read machines and entities.";
-    return end < 0 ? this : new Problem(kind, severity, text.substring(0, end) + hint, advice);
+    return text.length() == summary.length()
+        ? this
+        : withData("The details need a login that may read machines and entities.");
   }
 
   /** Causes come before their effects. {@code docs/how-to/operating.md} explains each kind. */
@@ -146,7 +148,8 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
     }
 
     Problem of(String format, Object... arguments) {
-      return new Problem(this, severity, String.format(Locale.ROOT, format, arguments), advice);
+      String text = String.format(Locale.ROOT, format, arguments);
+      return new Problem(this, severity, text, text, advice);
     }
   }
 }

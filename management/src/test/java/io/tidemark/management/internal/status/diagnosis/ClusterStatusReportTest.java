@@ -236,7 +236,7 @@ class ClusterStatusReportTest {
     failures.add(new BackgroundFailures.Failure("Outbox 'orders'", "no topic"));
     reports(3, SOUND, WHOLE);
 
-    assertOnly(Kind.BACKGROUND_TASK_FAILED, "Outbox 'orders' fails on node 3: no topic");
+    assertOnly(Kind.BACKGROUND_TASK_FAILED, "Outbox 'orders' fails on node 3. Cause: no topic");
   }
 
   private void assign(Integer... nodes) {
@@ -499,5 +499,14 @@ class ClusterStatusReportTest {
     assertEquals(
         List.of(new ClusterHistoryEvent(5_000, Severity.WARNING, "Log a.seg on node 3 is damaged")),
         status().events());
+  }
+
+  @Test
+  void application_data_is_hidden_whatever_the_punctuation_of_the_problem() {
+    Problem problem = Kind.BACKGROUND_TASK_FAILED.of("Job 'a: b. c' fails.").withData("secret");
+
+    assertEquals(
+        "Job 'a: b. c' fails. The details need a login that may read machines and entities.",
+        problem.withoutData().text());
   }
 }
