@@ -7,7 +7,8 @@ import io.tidemark.common.TidemarkException;
 /**
  * {@code EntityCalls} has not sent a call, and never will. It is safe to repeat the call.
  *
- * <p>The error code is {@link ErrorCode#OVERLOADED} or {@link ErrorCode#CLIENT_CLOSED}.
+ * <p>The error code is {@link ErrorCode#OVERLOADED}, {@link ErrorCode#REQUEST_TIMED_OUT} or {@link
+ * ErrorCode#CLIENT_CLOSED}.
  */
 @ApiMayChange
 public final class CallRefusedException extends TidemarkException {

@@ -186,7 +186,8 @@ final class PartitionBatchQueue {
   /** Sends all batches that are due. */
   void send(PartitionId id, boolean flushing, long now, List<ProducerEffect> out) {
     if (transaction != null && identityLost) {
-      failPending("an earlier record of the transaction has failed", out);
+      failPending(
+          ErrorCode.TRANSACTION_ABORTABLE, "an earlier record of the transaction has failed", out);
     }
     if (leaderId < 0 || now < retryAt) {
       return;
@@ -389,12 +390,12 @@ final class PartitionBatchQueue {
         .forEach(batch -> releaseBatch(batch, out));
   }
 
-  /** Fails all batches, because the producer has ended. */
-  void failPending(String reason, List<ProducerEffect> out) {
+  /** Fails all batches, because the producer has stopped or their transaction has failed. */
+  void failPending(ErrorCode error, String reason, List<ProducerEffect> out) {
     while (!inFlight.isEmpty()) {
-      fail(inFlight.peek(), ErrorCode.CLIENT_CLOSED, true, reason, out);
+      fail(inFlight.peek(), error, true, reason, out);
     }
-    failWaiting(Long.MAX_VALUE, ErrorCode.CLIENT_CLOSED, reason, out);
+    failWaiting(Long.MAX_VALUE, error, reason, out);
   }
 
   void failWaiting(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {

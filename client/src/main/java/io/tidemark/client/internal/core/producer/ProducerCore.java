@@ -337,7 +337,7 @@ public final class ProducerCore {
     String notFound =
         "%s before topic '%s' was found; check that it exists".formatted(reason, topic);
     failEarly(Long.MAX_VALUE, ErrorCode.CLIENT_CLOSED, topicId == null ? notFound : reason, out);
-    queues.forEach(queue -> queue.failPending(reason, out));
+    queues.forEach(queue -> queue.failPending(ErrorCode.CLIENT_CLOSED, reason, out));
     flushes.settle(out);
     return out;
   }

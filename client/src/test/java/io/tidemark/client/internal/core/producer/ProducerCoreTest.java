@@ -454,6 +454,7 @@ class ProducerCoreTest {
     fresh.send("first");
 
     var failed = (ProducerEffect.Failed) fresh.core.failPending("it has ended").get(0);
+    assertEquals(ErrorCode.CLIENT_CLOSED, failed.error());
 
     assertEquals(
         "it has ended before topic 'topic' was found; check that it exists", failed.reason());
