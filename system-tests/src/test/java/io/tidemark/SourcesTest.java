@@ -231,7 +231,11 @@ class SourcesTest {
       assertThat(files.filter(it -> it.toString().endsWith(".js")))
           .isNotEmpty()
           .allSatisfy(
-              it -> assertThat(Files.readString(it)).doesNotContainPattern(TEST_OF_WORDING));
+              it ->
+                  assertThat(Files.readAllLines(it))
+                      // In JavaScript, matches() tests an element against a CSS selector.
+                      .map(line -> line.replace(".matches(", "("))
+                      .noneMatch(TEST_OF_WORDING.asPredicate()));
     }
   }
 

@@ -305,8 +305,8 @@ public final class JournalMigration {
    * Copies the remaining data, and succeeds only if both journals are equal. Stop all entities
    * first.
    *
-   * <p>The stage fails with {@link ErrorCode#MIGRATION_NOT_READY} if an entity writes meanwhile,
-   * or if an outbox or a projection with offsets in the source is behind. In that case, remove the
+   * <p>The stage fails with {@link ErrorCode#MIGRATION_NOT_READY} if an entity writes meanwhile, or
+   * if an outbox or a projection with offsets in the source is behind. In that case, remove the
    * cause and call this method again.
    *
    * <p>After a migration of all entities, the source rejects writes, unless you have accepted

@@ -366,7 +366,8 @@ public final class RestoreOrchestrator {
   }
 
   private void storeFailed(RuntimeException failure) {
-    lostObject = failure instanceof ObjectStoreException it && !it.isLost() ? null : failure.getMessage();
+    lostObject =
+        failure instanceof ObjectStoreException it && !it.isLost() ? null : failure.getMessage();
     retryLater("retrying, because " + failure.getMessage(), settings.timeoutMs());
   }
 
