@@ -1,6 +1,7 @@
 package io.tidemark.internal.cli;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -63,6 +64,31 @@ class DemoTest {
     lines.write(new byte[] {'\n'});
     lines.write(new byte[] {'e', 'n', 'd'});
     return lines.toByteArray();
+  }
+
+  @Test
+  @Tag("share-7")
+  void diverged_replicas_truncate_to_the_new_leaders_log_as_the_readme_shows() throws Exception {
+    CommandLineProcess demo = new CommandLineProcess(dir, List.of("demo", "--diverge", "--json"));
+
+    assertEquals(0, demo.awaitExit(), () -> demo.output() + demo.error());
+    JsonNode steps = demo.json().get("steps");
+    assertThat(steps)
+        .map(step -> valuesOf(step, "endOffset"))
+        .containsExactly(
+            "1009 1009 1009", "1011 1009 1010", "1009 1009", "1012 1012", "1012 1012 1012");
+    assertThat(valuesOf(steps.get(1), "highWatermark")).isEqualTo("1009 1009 1009");
+    assertThat(valuesOf(steps.get(4), "truncatedRecords")).isEqualTo("2 0 1");
+    assertThat(steps.get(4).findValues("epochsByStartOffset"))
+        .map(JsonNode::toString)
+        .containsOnly("{\"0\":0,\"1000\":1,\"1009\":2}");
+    String text = demo.output().substring(0, demo.output().indexOf('{'));
+    assertThat(Files.readString(Path.of("..", "README.md"))).contains("```text\n" + text + "```");
+    demo.assertNothingLeft();
+  }
+
+  private static String valuesOf(JsonNode step, String field) {
+    return String.join(" ", step.get("replicas").findValuesAsText(field));
   }
 
   @Test

@@ -70,6 +70,13 @@ public final class DemoCommand implements Callable<Integer> {
   private boolean entities;
 
   @Option(
+      names = "--diverge",
+      description =
+          "Shows log truncation instead: kills a leader whose followers lag, and draws the three"
+              + " logs after each step until they are identical again.")
+  private boolean diverge;
+
+  @Option(
       names = "--dir",
       description =
           "Where the nodes keep everything, empty or new; kept (default: a temporary one).")
@@ -98,8 +105,12 @@ public final class DemoCommand implements Callable<Integer> {
     if (dir != null) {
       check(DemoFiles.isEmptyOrNew(dir), "--dir " + dir + ": exists and is not an empty directory");
     }
+    if (diverge) {
+      return showDivergence();
+    }
     List<Path> input = files.isEmpty() ? DemoFiles.ownSources() : files;
     check(!input.isEmpty(), "the project's own sources were not found; name a FILE");
+    DemoEnvironment environment = new DemoEnvironment(dir);
     DemoRun demo =
         new DemoRun(
             new DemoRun.Plan(
@@ -110,13 +121,26 @@ public final class DemoCommand implements Callable<Integer> {
                 fault(),
                 watch,
                 spec.root().userObject().getClass()),
-            dir);
-    DemoResult result = demo.run();
+            environment);
+    DemoResult result = environment.run(demo::run);
     result.print(System.out);
     if (json) {
       System.out.println(result.json());
     }
     return result.ok() ? 0 : 1;
+  }
+
+  private int showDivergence() throws Exception {
+    List<String> allowed = List.of("--diverge", "--dir", "--json", "--watch");
+    check(
+        files.isEmpty()
+            && spec.commandLine().getParseResult().matchedOptions().stream()
+                .allMatch(option -> allowed.contains(option.longestName())),
+        "--diverge replays a fixed timeline, so it allows only --dir, --json and --watch");
+    DemoEnvironment environment = new DemoEnvironment(dir);
+    DivergenceDemo demo =
+        new DivergenceDemo(environment, spec.root().userObject().getClass(), watch, json);
+    return environment.run(demo::run) ? 0 : 1;
   }
 
   private int showEntities() {

@@ -14,26 +14,22 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.internal.cli.local.ProcessCluster;
-import io.tidemark.internal.cli.local.TemporaryDirectories;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** One run of the demo, from starting the nodes to removing what they left. */
+/** One run of the demo, from starting the nodes to checking what they have stored. */
 final class DemoRun {
   private static final String TOPIC = "demo";
   private static final int REPLICAS = 3;
@@ -67,59 +63,37 @@ final class DemoRun {
       Class<?> main) {}
 
   private final Plan plan;
-  private final Path dir;
-  private final boolean temporary;
-  private final ProgressBar progress = ProgressBar.onStandardError();
-  private final AtomicBoolean cleaned = new AtomicBoolean();
+  private final DemoEnvironment environment;
+  private final ProgressBar progress;
   private final CompletableFuture<Integer> killed = new CompletableFuture<>();
   private NodeProcesses nodes;
-  private ProcessCluster cluster;
   private TidemarkClient client;
   private DemoLedger ledger;
   private long rejected;
   private DemoWatchMode watchMode;
 
-  DemoRun(Plan plan, Path dir) throws IOException {
+  DemoRun(Plan plan, DemoEnvironment environment) {
     this.plan = plan;
-    this.temporary = dir == null;
-    this.dir = temporary ? Files.createTempDirectory("tidemark-demo") : dir.toAbsolutePath();
+    this.environment = environment;
+    this.progress = environment.progress();
   }
 
   DemoResult run() throws Exception {
-    Thread cleaner = new Thread(this::cleanUp, "demo-clean-up");
-    Runtime.getRuntime().addShutdownHook(cleaner);
-    try {
-      return replicateAndCheck();
-    } catch (Exception e) {
-      if (cleaned.get()) {
-        // Interrupted: the process ends when everything is cleaned up, and this is no news.
-        new CountDownLatch(1).await();
-      }
-      keepLogs();
-      throw e;
-    } finally {
-      cleanUp();
-    }
-  }
-
-  private DemoResult replicateAndCheck() throws Exception {
     int records = countRecords();
     ledger = new DemoLedger(records, plan.partitions());
     nodes =
-        new NodeProcesses(
-            dir, plan.nodes(), new NodeProcesses.Launch(plan.main(), DemoRun::jvmOptionsOf));
+        environment.prepareNodes(
+            plan.nodes(), new NodeProcesses.Launch(plan.main(), DemoRun::jvmOptionsOf));
     if (plan.watch()) {
       nodes.withHttp();
     }
-    progress.show("nodes up", 0, plan.nodes());
-    cluster = new ProcessCluster(nodes, progress);
+    ProcessCluster cluster = environment.startNodes();
     client = cluster.client();
-    cluster.awaitNodes();
     await(
         client.createTopic(TOPIC, plan.partitions(), REPLICAS, Map.of("min-insync-replicas", "2")));
     TopicDescription before = cluster.awaitInSync("topic ready", TOPIC);
     if (plan.watch()) {
-      watchMode = new DemoWatchMode(nodes.httpOf(victim() == 2 ? 3 : 2), progress);
+      watchMode = new DemoWatchMode(nodes.httpOf(victim() == 2 ? 3 : 2), "", progress);
     }
     send(records);
     int killedBroker = killed.get(1, TimeUnit.MINUTES);
@@ -146,18 +120,7 @@ final class DemoRun {
 
   /** The first node stands for election first, so that it is the one with everything to lose. */
   private static List<String> jvmOptionsOf(int id) {
-    // In so short a life, the optimizing compiler takes more time than it saves.
-    List<String> options =
-        new ArrayList<>(List.of("-Xms128m", "-Xmx512m", "-XX:TieredStopAtLevel=1"));
-    // Most of the demo's time goes into starting JVMs. Only Linux knows the huge pages.
-    options.addAll(List.of("-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages"));
-    options.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
-    options.add("-Dtidemark.controller.election-timeout=" + (id == 1 ? 250 : 500) + "ms");
-    // Java refuses to start with two.
-    if (!NodeProcesses.namesCollector(System.getenv("JDK_JAVA_OPTIONS"))) {
-      options.add("-XX:+UseSerialGC");
-    }
-    return options;
+    return DemoEnvironment.jvmOptions(id == 1);
   }
 
   private DemoResult result(
@@ -177,7 +140,7 @@ final class DemoRun {
             && restored
             && check.replicasIdentical();
     if (!ok) {
-      keepLogs();
+      environment.keepLogs();
     }
     return new DemoResult(
         new DemoResult.Figures(
@@ -339,39 +302,5 @@ final class DemoRun {
     Map<Integer, Integer> led = new HashMap<>();
     topic.partitions().forEach(partition -> led.merge(partition.leader(), 1, Integer::sum));
     return led.entrySet().stream().max(Map.Entry.comparingByValue()).orElseThrow().getKey();
-  }
-
-  private void keepLogs() throws IOException {
-    if (!temporary || nodes == null) {
-      return;
-    }
-    Path kept = Files.createTempDirectory("tidemark-demo-logs");
-    for (int id = 1; id <= nodes.count(); id++) {
-      if (Files.exists(nodes.logOf(id))) {
-        Files.copy(nodes.logOf(id), kept.resolve("node-" + id + ".log"));
-      }
-    }
-    progress.report("the nodes' logs are kept in " + kept);
-  }
-
-  private void cleanUp() {
-    if (!cleaned.compareAndSet(false, true)) {
-      return;
-    }
-    if (cluster != null) {
-      cluster.system().terminate();
-    }
-    if (nodes != null && temporary) {
-      nodes.discard();
-    } else if (nodes != null) {
-      nodes.close();
-    }
-    if (temporary) {
-      try {
-        TemporaryDirectories.delete(dir);
-      } catch (IOException e) {
-        progress.report("cannot remove " + dir + ": " + e);
-      }
-    }
   }
 }

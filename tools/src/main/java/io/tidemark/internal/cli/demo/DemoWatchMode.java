@@ -10,15 +10,17 @@ final class DemoWatchMode {
   private static final long WRITING_NANOS = TimeUnit.SECONDS.toNanos(24);
 
   private static final long LAST_LOOK_SECONDS = 8;
+  private static final long STEP_SECONDS = 6;
 
   private final long start = System.nanoTime();
 
   /**
    * @param address the management port of a node that survives
+   * @param fragment selects the dashboard's page; empty for the first page
    */
-  DemoWatchMode(String address, ProgressBar progress) {
+  DemoWatchMode(String address, String fragment, ProgressBar progress) {
 
-    String url = "http://" + address + "/tidemark/";
+    String url = "http://" + address + "/tidemark/" + fragment;
     progress.report("watch it at " + url);
     String opener = System.getProperty("os.name").startsWith("Mac") ? "open" : "xdg-open";
     try {
@@ -34,6 +36,11 @@ final class DemoWatchMode {
   /** Waits until it is time for this record. */
   void pace(long record, int records) throws InterruptedException {
     TimeUnit.NANOSECONDS.sleep(start + WRITING_NANOS / records * record - System.nanoTime());
+  }
+
+  /** Leaves time to look at the outcome of a step. */
+  void pauseAfterStep() throws InterruptedException {
+    TimeUnit.SECONDS.sleep(STEP_SECONDS);
   }
 
   /** Keeps the cluster for a last look. */

@@ -45,15 +45,19 @@ public final class ProcessCluster {
     this.nodes = nodes;
     this.progress = progress;
     nodes.startAll();
-    this.system =
-        ActorSystem.create(
-            Behaviors.empty(),
-            SYSTEM,
-            settings
-                .withFallback(ConfigFactory.parseResources("tidemark-client.conf"))
-                .withFallback(ConfigFactory.load())
-                .resolve());
+    this.system = newClientSystem(settings);
     this.client = TidemarkClient.connect(system, nodes.clientAddresses());
+  }
+
+  /** Starts an actor system for a client outside the cluster. The caller terminates it. */
+  public static ActorSystem<Void> newClientSystem(Config settings) {
+    return ActorSystem.create(
+        Behaviors.empty(),
+        SYSTEM,
+        settings
+            .withFallback(ConfigFactory.parseResources("tidemark-client.conf"))
+            .withFallback(ConfigFactory.load())
+            .resolve());
   }
 
   public TidemarkClient client() {

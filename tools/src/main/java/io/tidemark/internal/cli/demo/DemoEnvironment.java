@@ -1,0 +1,128 @@
+package io.tidemark.internal.cli.demo;
+
+import io.tidemark.internal.cli.console.ProgressBar;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.internal.cli.local.TemporaryDirectories;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Owns a demo's directory and node processes, and removes them however the demo ends, including by
+ * Ctrl-C. After a failure it keeps the nodes' logs.
+ */
+public final class DemoEnvironment {
+  private final Path dir;
+  private final boolean temporary;
+  private final ProgressBar progress = ProgressBar.onStandardError();
+  private final AtomicBoolean cleaned = new AtomicBoolean();
+  private volatile NodeProcesses nodes;
+  private volatile ProcessCluster cluster;
+
+  /**
+   * @param dir a directory that is kept; null for a temporary one
+   */
+  public DemoEnvironment(Path dir) throws IOException {
+    this.temporary = dir == null;
+    this.dir =
+        temporary
+            ? Files.createTempDirectory("tidemark-demo")
+            : Files.createDirectories(dir.toAbsolutePath());
+  }
+
+  /** Runs the demo, and then stops its nodes. */
+  public <T> T run(Callable<T> demo) throws Exception {
+    Thread cleaner = new Thread(this::cleanUp, "demo-clean-up");
+    Runtime.getRuntime().addShutdownHook(cleaner);
+    try {
+      return demo.call();
+    } catch (Exception e) {
+      if (cleaned.get()) {
+        // Interrupted: the process ends when everything is cleaned up, and this is no news.
+        new CountDownLatch(1).await();
+      }
+      keepLogs();
+      throw e;
+    } finally {
+      cleanUp();
+    }
+  }
+
+  ProgressBar progress() {
+    return progress;
+  }
+
+  NodeProcesses prepareNodes(int count, NodeProcesses.Launch launch) {
+    nodes = new NodeProcesses(dir, count, launch);
+    return nodes;
+  }
+
+  /** Starts the prepared nodes, and waits until all of them have joined. */
+  ProcessCluster startNodes() throws Exception {
+    progress.show("nodes up", 0, nodes.count());
+    cluster = new ProcessCluster(nodes, progress);
+    cluster.awaitNodes();
+    return cluster;
+  }
+
+  /**
+   * Returns the options for a node's JVM, in a list that the caller may extend.
+   *
+   * @param standsFirst whether the node stands for election first, and so tends to be the
+   *     controller
+   */
+  static List<String> jvmOptions(boolean standsFirst) {
+    // In so short a life, the optimizing compiler takes more time than it saves.
+    List<String> options =
+        new ArrayList<>(List.of("-Xms128m", "-Xmx512m", "-XX:TieredStopAtLevel=1"));
+    // Most of the demo's time goes into starting JVMs. Only Linux knows the huge pages.
+    options.addAll(List.of("-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages"));
+    options.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
+    options.add("-Dtidemark.controller.election-timeout=" + (standsFirst ? 250 : 500) + "ms");
+    // Java refuses to start with two.
+    if (!NodeProcesses.namesCollector(System.getenv("JDK_JAVA_OPTIONS"))) {
+      options.add("-XX:+UseSerialGC");
+    }
+    return options;
+  }
+
+  void keepLogs() throws IOException {
+    if (!temporary || nodes == null) {
+      return;
+    }
+    Path kept = Files.createTempDirectory("tidemark-demo-logs");
+    for (int id = 1; id <= nodes.count(); id++) {
+      if (Files.exists(nodes.logOf(id))) {
+        Files.copy(nodes.logOf(id), kept.resolve("node-" + id + ".log"));
+      }
+    }
+    progress.report("the nodes' logs are kept in " + kept);
+  }
+
+  private void cleanUp() {
+    if (!cleaned.compareAndSet(false, true)) {
+      return;
+    }
+    if (cluster != null) {
+      cluster.system().terminate();
+    }
+    if (nodes != null && temporary) {
+      nodes.discard();
+    } else if (nodes != null) {
+      nodes.close();
+    }
+    if (temporary) {
+      try {
+        TemporaryDirectories.delete(dir);
+      } catch (IOException e) {
+        progress.report("cannot remove " + dir + ": " + e);
+      }
+    }
+  }
+}

@@ -1,0 +1,93 @@
+package io.tidemark.internal.cli.demo;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tidemark.client.ReplicaDescription;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.cli.console.ReplicaLogDrawing;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Presents the {@link DivergenceTimeline} in a terminal, for {@code demo --diverge}. */
+final class DivergenceDemo {
+  private final DemoEnvironment environment;
+  private final DivergenceTimeline timeline;
+  private final boolean watch;
+  private final boolean json;
+  private final ObjectMapper mapper = new ObjectMapper();
+  private final ArrayNode steps = mapper.createArrayNode();
+  private final Map<Integer, ReplicaLogDrawing.Log> logs = new TreeMap<>();
+  private DemoWatchMode watchMode;
+
+  DivergenceDemo(DemoEnvironment environment, Class<?> main, boolean watch, boolean json)
+      throws IOException {
+    this.environment = environment;
+    this.timeline = new DivergenceTimeline(environment, main);
+    this.watch = watch;
+    this.json = json;
+  }
+
+  /** Returns whether all checks have passed. */
+  boolean run() throws Exception {
+    DivergenceResult result = timeline.run(this::show);
+    if (watch) {
+      watchMode.linger();
+    }
+    System.out.println("Replicas identical: " + (result.replicasIdentical() ? "yes" : "NO"));
+    System.out.println("Acknowledged records lost: " + result.lost() + " of " + result.acked());
+    System.out.println("Truncated records that the consumer saw: " + result.truncatedButConsumed());
+    System.out.println(result.ok() ? "OK" : "FAILED");
+    if (json) {
+      ObjectNode summary = mapper.valueToTree(result);
+      summary.set("steps", steps);
+      System.out.println(summary);
+    }
+    if (!result.ok()) {
+      environment.keepLogs();
+    }
+    return result.ok();
+  }
+
+  private void show(
+      DivergenceTimeline.Step step, PartitionState state, List<ReplicaDescription> replicas)
+      throws Exception {
+    if (steps.isEmpty()) {
+      System.out.println(ReplicaLogDrawing.LEGEND);
+      System.out.println();
+    }
+    ObjectNode entry = steps.addObject().put("step", step.name()).put("text", step.sentence());
+    entry.put("leader", state.leader()).put("leaderEpoch", state.leaderEpoch());
+    entry.set("isr", mapper.valueToTree(state.isr()));
+    entry.set("replicas", mapper.valueToTree(replicas));
+    System.out.println(steps.size() + ". " + step.sentence());
+    draw(state, replicas);
+    System.out.println();
+    if (watch) {
+      if (watchMode == null) {
+        String page = "#partition?topic=" + DivergenceTimeline.TOPIC + "&partition=0";
+        watchMode = new DemoWatchMode(timeline.nodes().httpOf(2), page, environment.progress());
+      }
+      watchMode.pauseAfterStep();
+    }
+  }
+
+  /** A killed node keeps the log that it last reported, which is still on its disk. */
+  private void draw(PartitionState state, List<ReplicaDescription> replicas) {
+    logs.replaceAll(
+        (node, last) ->
+            new ReplicaLogDrawing.Log(
+                node,
+                "killed",
+                last.startOffset(),
+                last.highWatermark(),
+                last.endOffset(),
+                last.epochs()));
+    replicas.forEach(it -> logs.put(it.brokerId(), ReplicaLogDrawing.Log.of(it, state)));
+    ReplicaLogDrawing.draw(List.copyOf(logs.values()))
+        .forEach(line -> System.out.println("   " + line));
+    System.out.println("   leader epoch " + state.leaderEpoch() + ", ISR " + state.isr());
+  }
+}

@@ -1,0 +1,44 @@
+package io.tidemark.internal.cli.demo;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Remembers which records were acknowledged and which were consumed while logs diverged, and
+ * compares them with the final log. Every record has a different value, because a truncated record
+ * and its replacement have the same offset.
+ */
+final class DivergenceLedger {
+  private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
+  private final List<String> consumed = new ArrayList<>();
+
+  /** May be called from any thread. */
+  void acknowledged(String value, long offset) {
+    acknowledged.put(value, offset);
+  }
+
+  /** Adds the values that the consumer has received, which continue at {@link #consumerOffset}. */
+  void consumed(List<String> values) {
+    consumed.addAll(values);
+  }
+
+  long consumerOffset() {
+    return consumed.size();
+  }
+
+  /**
+   * @param log the values of the final log, from offset 0
+   */
+  DivergenceResult compareWith(List<String> log, boolean replicasIdentical) {
+    long lost =
+        acknowledged.entrySet().stream()
+            .filter(it -> log.indexOf(it.getKey()) != it.getValue())
+            .count();
+    long truncatedButConsumed = consumed.stream().filter(it -> !log.contains(it)).count();
+    boolean ok = replicasIdentical && lost == 0 && consumed.equals(log);
+    return new DivergenceResult(
+        acknowledged.size(), lost, consumed.size(), truncatedButConsumed, replicasIdentical, ok);
+  }
+}

@@ -1,0 +1,321 @@
+package io.tidemark.internal.cli.demo;
+
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+
+import akka.actor.typed.ActorSystem;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.PartitionReader;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.ReplicaDescription;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.common.Acks;
+import io.tidemark.common.PartitionState;
+import io.tidemark.internal.channel.handshake.PortKind;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.internal.cli.local.ReplicaContentComparison;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.internal.faults.NodeFaults;
+import io.tidemark.testkit.internal.nodes.ConditionPoller;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+
+/**
+ * Makes the logs of three real nodes diverge, and waits until truncation has repaired them. {@link
+ * Step} lists what happens.
+ *
+ * <p>In production, a leader must crash within milliseconds of a write to leave such logs behind.
+ * Here the test kit's fault injection holds back the leader's traffic to one follower after the
+ * other, so that the offsets are the same in every run.
+ *
+ * <p>Invariant: each step ends when the nodes report its outcome, and that outcome lasts until the
+ * next step begins. So neither a busy host nor a slow observer changes the result.
+ */
+public final class DivergenceTimeline {
+  public static final String TOPIC = "demo";
+
+  private static final List<Integer> NODES = List.of(1, 2, 3);
+
+  /**
+   * With the default timeouts, the cluster would react to the lag within seconds, by shrinking the
+   * ISR or fencing a node. The failover needs no timeout, because nodes notice a killed process by
+   * its refused connections.
+   */
+  private static final String SETTINGS =
+      """
+      tidemark.replication { slow-follower-time-max = 1h, replica-lag-time-max = 1h }
+      tidemark.replication.flush-time-max = 1h
+      tidemark.controller { session-timeout = 5m, leader-balance-interval = 1h }
+      akka.cluster.failure-detector.acceptable-heartbeat-pause = 5m
+      """;
+
+  /** The steps, in their order. */
+  public enum Step {
+    REPLICATED(
+        "Node 1 leads epoch 1, which began at offset 1000, and all records up to 1008 are committed."),
+    LAGGING(
+        "Node 1 appends 1009 and 1010, but node 3 receives only the first, and node 2 neither."),
+    FAILED_OVER(
+        "Node 1 is killed, node 2 takes over in epoch 2, and node 3 truncates its log to 1009."),
+    OVERWRITTEN(
+        "Node 2 commits three new records from offset 1009, where node 1 still has the old ones."),
+    REJOINED(
+        "Node 1 restarts, learns that epoch 1 ended at 1009, truncates two records and catches up.");
+
+    private final String sentence;
+
+    Step(String sentence) {
+      this.sentence = sentence;
+    }
+
+    public String sentence() {
+      return sentence;
+    }
+  }
+
+  /** Looks at the cluster after each step. The timeline continues when the observer returns. */
+  public interface Observer {
+    /**
+     * @param state the leader, leader epoch and ISR
+     * @param replicas what the running nodes report, in the order of their IDs
+     */
+    void reached(Step step, PartitionState state, List<ReplicaDescription> replicas)
+        throws Exception;
+  }
+
+  private final DemoEnvironment environment;
+  private final NodeProcesses nodes;
+  private final Map<Integer, NodeFaults> faults = new HashMap<>();
+  private final Map<Integer, ReplicaDescription> replicas = new TreeMap<>();
+  private final DivergenceLedger ledger = new DivergenceLedger();
+  private ProcessCluster cluster;
+  private TidemarkClient client;
+  private TopicDescription topic;
+  private int sent;
+
+  /**
+   * @param main the class that starts a node
+   */
+  public DivergenceTimeline(DemoEnvironment environment, Class<?> main) throws IOException {
+    this.environment = environment;
+    this.nodes =
+        environment.prepareNodes(NODES.size(), new NodeProcesses.Launch(main, this::jvmOptionsOf));
+    nodes.withSettings(SETTINGS);
+    nodes.withHttp();
+    for (int id : NODES) {
+      faults.put(id, new NodeFaults(nodes.directoryOf(id).resolve("agent")).withLinks());
+    }
+  }
+
+  private List<String> jvmOptionsOf(int id) {
+    List<String> options = DemoEnvironment.jvmOptions(id == 3);
+    options.addAll(faults.get(id).jvmOptions());
+    return options;
+  }
+
+  /** The nodes, each of which has a management port. */
+  public NodeProcesses nodes() {
+    return nodes;
+  }
+
+  /**
+   * Starts the nodes and takes all steps. Call it within {@link DemoEnvironment#run}.
+   *
+   * @throws IllegalStateException if the nodes do not reach a step's outcome
+   */
+  public DivergenceResult run(Observer observer) throws Exception {
+    cluster = environment.startNodes();
+    client = cluster.client();
+    // These producers must crash with the leader, or they would retry at the next leader.
+    ActorSystem<Void> producerSystem =
+        ProcessCluster.newClientSystem(
+            ConfigFactory.parseString(
+                "akka.coordinated-shutdown.run-by-actor-system-terminate = off"));
+    try {
+      TidemarkClient producerClient =
+          TidemarkClient.connect(producerSystem, nodes.clientAddresses());
+      Producer<String, String> first = producerOf(producerClient);
+      Producer<String, String> second = producerOf(producerClient);
+      replicate(first, second);
+      reached(Step.REPLICATED, observer);
+      letFollowersLag(first, second);
+      reached(Step.LAGGING, observer);
+    } finally {
+      producerSystem.terminate();
+    }
+    await(producerSystem.getWhenTerminated());
+    failOver();
+    reached(Step.FAILED_OVER, observer);
+    await(send(producerOf(client), 3));
+    awaitCommitted(List.of(2, 3), 1012);
+    reached(Step.OVERWRITTEN, observer);
+    rejoin();
+    reached(Step.REJOINED, observer);
+    List<String> log = readFrom(0);
+    return ledger.compareWith(
+        log, ReplicaContentComparison.isIdentical(client, topic, 0, log.size()));
+  }
+
+  /** Node 2 leads epoch 0. The new order of the replicas also makes it node 1's successor. */
+  private void replicate(Producer<String, String> first, Producer<String, String> second)
+      throws Exception {
+    await(client.admin().createTopic(NewTopic.assigned(TOPIC, List.of(List.of(2, 1, 3)))));
+    topic = cluster.awaitInSync("topic ready", TOPIC);
+    await(send(first, 1000));
+    await(client.admin().reassignPartition(TOPIC, 0, NODES));
+    await(client.admin().electPreferredLeader(TOPIC, 0));
+    for (int id : NODES) {
+      awaitReplica(id, "enter leader epoch 1", it -> it.leaderEpoch() == 1);
+    }
+    // Both producers get their IDs and find the leader before the network faults begin.
+    await(send(first, 5));
+    await(send(second, 4));
+    awaitCommitted(NODES, 1009);
+  }
+
+  /** A single producer would hold its second record back while the first is unacknowledged. */
+  private void letFollowersLag(Producer<String, String> first, Producer<String, String> second) {
+    holdTrafficTo(2);
+    send(first, 1);
+    awaitReplica(3, "append offset 1009", it -> it.endOffset() == 1010);
+    holdTrafficTo(3);
+    send(second, 1);
+    awaitReplica(1, "append offset 1010", it -> it.endOffset() == 1011);
+    awaitReplica(3, "stay at log end offset 1010", it -> it.endOffset() == 1010);
+    awaitCommitted(List.of(2), 1009);
+  }
+
+  private void failOver() throws InterruptedException {
+    nodes.kill(1);
+    replicas.remove(1);
+    awaitReplica(2, "lead epoch 2", it -> it.leader() && it.leaderEpoch() == 2);
+    awaitReplica(3, "truncate its log to 1009", it -> it.endOffset() == 1009);
+    // Any earlier, the followers could still have accepted the records that were held back.
+    faults.values().forEach(NodeFaults::heal);
+  }
+
+  private void rejoin() throws Exception {
+    nodes.start(1);
+    cluster.awaitNodes();
+    awaitReplica(1, "truncate two records", it -> it.truncatedRecords() == 2);
+    awaitCommitted(NODES, 1012);
+  }
+
+  /** Holds back what node 1 sends to a follower, and returns when both nodes apply the fault. */
+  private void holdTrafficTo(int follower) {
+    faults
+        .get(1)
+        .cutLink(replicationPortsOf(1), faults.get(follower), replicationPortsOf(follower));
+    for (int id : List.of(1, follower)) {
+      ConditionPoller.until(
+          "node " + id + " to apply the network fault",
+          faults.get(id).askIfReady(),
+          Optional::isPresent);
+    }
+  }
+
+  /** Records travel through Artery whenever there is no data connection. */
+  private List<Integer> replicationPortsOf(int id) {
+    return List.of(nodes.portOf(id, PortKind.DATA), nodes.arteryPortOf(id));
+  }
+
+  /** The consumer reads all that it can get after each step, so also while the logs differ. */
+  private void reached(Step step, Observer observer) throws Exception {
+    ledger.consumed(readFrom(ledger.consumerOffset()));
+    // The node that answers may not have the latest metadata yet.
+    TopicDescription current =
+        ConditionPoller.until(
+            "all running nodes to be in the ISR",
+            () -> client.describeTopic(TOPIC).toCompletableFuture().join(),
+            it -> it.partitions().stream().anyMatch(this::isCurrent));
+    environment.progress().end();
+    observer.reached(step, current.partitions().get(0), List.copyOf(replicas.values()));
+  }
+
+  private boolean isCurrent(PartitionState state) {
+    return state.leaderEpoch() == replicas.get(2).leaderEpoch()
+        && state.isr().size() == replicas.size();
+  }
+
+  private void awaitCommitted(List<Integer> ids, long end) {
+    for (int id : ids) {
+      awaitReplica(
+          id,
+          "have log end offset and high watermark " + end,
+          it -> it.endOffset() == end && it.highWatermark() == end);
+    }
+  }
+
+  private void awaitReplica(int id, String goal, Predicate<ReplicaDescription> condition) {
+    replicas.put(
+        id,
+        ConditionPoller.until(
+            "node " + id + " to " + goal,
+            () -> describe(id),
+            it -> it != null && condition.test(it)));
+  }
+
+  /** Returns null if the node does not answer in time. */
+  private ReplicaDescription describe(int id) {
+    cluster.checkNodes();
+    return client
+        .admin()
+        .describeReplica(topic, 0, id)
+        .exceptionally(noAnswer -> null)
+        .toCompletableFuture()
+        .join();
+  }
+
+  private static Producer<String, String> producerOf(TidemarkClient client) {
+    return Producer.create(
+        ProducerSettings.create(client, Serializer.string(), Serializer.string())
+            .withAcks(Acks.ALL));
+  }
+
+  /** The result completes when all of the records are acknowledged. */
+  private CompletionStage<Void> send(Producer<String, String> producer, int count) {
+    CompletableFuture<?>[] acknowledgements = new CompletableFuture<?>[count];
+    for (int i = 0; i < count; i++) {
+      String value = "record " + sent++;
+      acknowledgements[i] =
+          producer
+              .send(new ProducerRecord<>(TOPIC, "key", value))
+              .thenAccept(written -> ledger.acknowledged(value, written.offset()))
+              .toCompletableFuture();
+    }
+    return CompletableFuture.allOf(acknowledgements);
+  }
+
+  /** Fetches as a consumer until the leader returns no more records. */
+  private List<String> readFrom(long offset) throws Exception {
+    List<String> values = new ArrayList<>();
+    PartitionReader reader = await(client.reader(TOPIC, 0));
+    try {
+      List<RecordBatch> batches;
+      do {
+        batches = RecordBatches.list(await(reader.fetch(offset + values.size())).records());
+        batches.stream()
+            .flatMap(batch -> batch.records().stream())
+            .forEach(it -> values.add(StandardCharsets.UTF_8.decode(it.value()).toString()));
+      } while (!batches.isEmpty());
+      return values;
+    } finally {
+      reader.close();
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package io.tidemark.internal.cli.demo;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class DivergenceLedgerTest {
+  private static final List<String> LOG = List.of("a", "x");
+
+  private final DivergenceLedger ledger = new DivergenceLedger();
+
+  @Test
+  void an_acknowledged_record_that_was_replaced_is_lost() {
+    ledger.acknowledged("b", 1);
+    ledger.acknowledged("x", 1);
+    ledger.consumed(LOG);
+
+    assertThat(ledger.compareWith(LOG, true))
+        .isEqualTo(new DivergenceResult(2, 1, 2, 0, true, false));
+  }
+
+  @Test
+  void a_consumer_that_saw_a_truncated_record_fails_the_demo() {
+    ledger.consumed(List.of("a", "b"));
+
+    assertThat(ledger.compareWith(LOG, true))
+        .isEqualTo(new DivergenceResult(0, 0, 2, 1, true, false));
+  }
+
+  @Test
+  void a_complete_log_passes_only_if_the_replicas_are_identical() {
+    ledger.acknowledged("a", 0);
+    ledger.consumed(LOG);
+
+    assertThat(ledger.compareWith(LOG, true).ok()).isTrue();
+    assertThat(ledger.compareWith(LOG, false).ok()).isFalse();
+  }
+}
