@@ -31,10 +31,6 @@ public final class InvariantChecker {
     return image;
   }
 
-  QuorumChecker quorum() {
-    return quorum;
-  }
-
   Map<PartitionId, PartitionChecker> partitions() {
     return partitions;
   }

@@ -135,10 +135,6 @@ public final class SimulatedLog {
     return state();
   }
 
-  boolean hasUnflushed() {
-    return flushed < written;
-  }
-
   void flush() {
     flushed = written;
   }

@@ -106,10 +106,6 @@ public final class SimulatedNode {
     return quorum != null;
   }
 
-  int incarnation() {
-    return incarnation;
-  }
-
   public UUID directory() {
     return directory;
   }

@@ -345,11 +345,6 @@ public final class SegmentLog {
     return files.segments().takeDeleted(deleted(), end.highest());
   }
 
-  /** Guarded by this log. */
-  LogEndSequenceNumbers end() {
-    return end;
-  }
-
   /** Null until the log is open. */
   SegmentChain segments() {
     return files.segments();

@@ -54,10 +54,6 @@ public final class PartitionLeaderElection {
   /**
    * Creates the state of a new partition. All live replicas are in sync, because the log is empty.
    */
-  public PartitionState create(List<Integer> replicas) {
-    return create(replicas, false);
-  }
-
   public PartitionState create(List<Integer> replicas, boolean pinned) {
     List<Integer> isr = replicas.stream().filter(this::eligible).toList();
     int leader = isr.isEmpty() ? PartitionState.NO_LEADER : isr.get(0);

@@ -97,11 +97,6 @@ public final class NodeProcesses implements AutoCloseable {
     return ports.get(id - 1).get(2);
   }
 
-  /** Returns whether a node will listen on this port. */
-  public boolean uses(int port) {
-    return ports.stream().anyMatch(it -> it.contains(port));
-  }
-
   public List<String> clientAddresses() {
     return IntStream.rangeClosed(1, count())
         .mapToObj(id -> "127.0.0.1:" + portOf(id, PortKind.CLIENT))

@@ -24,11 +24,6 @@ public record ListRecord(String list, String id, boolean isPresent) {
     return new ListRecord(key.substring(2, zero), key.substring(zero + 1), record.value() != null);
   }
 
-  /** For the record of a status. */
-  public static boolean isFilled(Record status) {
-    return versionOf(status) > 0;
-  }
-
   /** The version of the code that has filled the list; 0 during a fill; −1 for a removed list. */
   public static int versionOf(Record status) {
     return status.value() == null ? -1 : (int) new FieldReader(status.value()).number();
