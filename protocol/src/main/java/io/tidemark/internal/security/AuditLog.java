@@ -2,6 +2,7 @@ package io.tidemark.internal.security;
 
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -15,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /** Logs who has created, changed or deleted something, to the logger {@code io.tidemark.audit}. */
 final class AuditLog {
-  private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.audit");
+  private static final Logger LOG = LoggerFactory.getLogger(NodeLoggerNames.AUDIT);
   private static final Set<Operation> CHANGES =
       EnumSet.of(Operation.CREATE, Operation.ALTER, Operation.ALTER_CONFIGS, Operation.DELETE);
 

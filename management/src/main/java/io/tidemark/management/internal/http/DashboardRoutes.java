@@ -18,6 +18,7 @@ import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
@@ -42,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * other web sites send those.
  */
 public final class DashboardRoutes {
-  private static final Logger AUDIT = LoggerFactory.getLogger("io.tidemark.audit");
+  private static final Logger AUDIT = LoggerFactory.getLogger(NodeLoggerNames.AUDIT);
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String ROOT = "tidemark";
 

@@ -2,12 +2,13 @@ package io.tidemark.internal.journal.files;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.tidemark.internal.journal.LocalStorage;
 import org.slf4j.LoggerFactory;
 
 /** For tests that damage thousands of logs, which all report it. */
 public final class QuietLogs {
   private static final Logger JOURNAL =
-      (Logger) LoggerFactory.getLogger(QuietLogs.class.getPackageName());
+      (Logger) LoggerFactory.getLogger(LocalStorage.class.getPackageName());
 
   private QuietLogs() {}
 

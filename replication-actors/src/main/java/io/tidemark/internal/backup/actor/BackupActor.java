@@ -20,6 +20,7 @@ import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.controller.actor.BackupMessage;
 import io.tidemark.internal.controller.actor.ControllerReplica;
 import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
@@ -77,7 +78,7 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
       Setup setup,
       ActorRef<ReplicaMessage> controller) {
     super(context);
-    context.setLoggerName(BackupActor.class);
+    context.setLoggerName(NodeLoggerNames.BACKUP);
     this.setup = setup;
     this.timers = timers;
     this.controller = controller;

@@ -22,6 +22,7 @@ import io.tidemark.internal.coordinator.CoordinatorRuntime;
 import io.tidemark.internal.coordinator.actor.CoordinatorRuntimeActor;
 import io.tidemark.internal.coordinator.group.GroupSettings;
 import io.tidemark.internal.log.repair.MissingRange;
+import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -160,7 +161,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
   private BrokerActor(
       ActorContext<BrokerMessage> context, TimerScheduler<BrokerMessage> timers, Setup setup) {
     super(context);
-    context.setLoggerName(BrokerActor.class);
+    context.setLoggerName(NodeLoggerNames.BROKER);
     this.replicas = setup.replicas();
     this.self = setup.registration().brokerId();
     this.imageObserver = setup.imageObserver();

@@ -10,6 +10,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.broker.access.BrokerStatus;
+import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -48,7 +49,7 @@ import scala.concurrent.ExecutionContextExecutor;
 
 /** The API of this process's broker. It forwards each request to the responsible actor. */
 public final class LocalBroker implements BrokerApi {
-  private static final Logger LOG = LoggerFactory.getLogger(LocalBroker.class);
+  private static final Logger LOG = LoggerFactory.getLogger(NodeLoggerNames.BROKER);
 
   private static final Duration DESCRIBE = Duration.ofSeconds(3);
 

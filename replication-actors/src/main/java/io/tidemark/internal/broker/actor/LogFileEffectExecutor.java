@@ -6,6 +6,7 @@ import io.tidemark.internal.broker.BrokerEffect;
 import io.tidemark.internal.broker.BrokerInput;
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.RepairProgress;
+import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.actor.BackgroundLogger;
 import io.tidemark.internal.replica.actor.LocalReplicas;
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /** Executes a broker's effects on the files of its logs, and sends the results to the broker. */
 final class LogFileEffectExecutor {
-  private static final Logger LOG = LoggerFactory.getLogger(LogFileEffectExecutor.class);
+  private static final Logger LOG = LoggerFactory.getLogger(NodeLoggerNames.BROKER);
 
   /** Further requests for ranges are dropped; their senders ask another broker, or again. */
   private static final int MAX_SUPPLIES = 16;

@@ -22,6 +22,7 @@ import io.tidemark.internal.log.LogDamage;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.log.actor.PartitionLog;
+import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.NodeIdentity;
@@ -151,7 +152,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
       Setup setup,
       AtomicReference<MetadataImage> applied) {
     super(context);
-    context.setLoggerName(ControllerReplica.class);
+    context.setLoggerName(NodeLoggerNames.CONTROLLER);
     this.setup = setup;
     this.applied = applied;
     this.quorum = new QuorumCore(setup.member(), setup.quorum());

@@ -15,6 +15,7 @@ import io.tidemark.internal.coordinator.CoordinatorCore;
 import io.tidemark.internal.coordinator.CoordinatorRuntime;
 import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
 import io.tidemark.internal.dispatch.PreciseTimer;
+import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
@@ -100,7 +101,7 @@ public final class CoordinatorRuntimeActor
       Setup setup,
       AtomicReference<MetadataImage> image) {
     super(context);
-    context.setLoggerName(CoordinatorRuntimeActor.class);
+    context.setLoggerName(NodeLoggerNames.COORDINATOR);
     this.timers = timers;
     this.deadline = new PreciseTimer<>(context.getSelf(), new Deadline());
     this.setup = setup;

@@ -2,6 +2,7 @@ package io.tidemark.internal.replica.actor;
 
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
@@ -31,7 +32,7 @@ public final class FetchResponder {
   /** Number of bytes that were sent to a throttled follower. */
   record Sent(int bytes) implements ReplicaMessage.Local {}
 
-  private static final Logger LOG = LoggerFactory.getLogger(FetchResponder.class);
+  private static final Logger LOG = LoggerFactory.getLogger(NodeLoggerNames.REPLICA);
 
   /**
    * Minimum interval between two error reports, because readers repeat failed fetches at their

@@ -17,6 +17,7 @@ import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.log.LogDamage;
 import io.tidemark.internal.log.actor.PartitionLog;
 import io.tidemark.internal.log.compaction.CleanerProgress;
+import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
@@ -156,7 +157,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       NodeContext node,
       PartitionId partition) {
     super(context);
-    context.setLoggerName(PartitionReplica.class);
+    context.setLoggerName(NodeLoggerNames.REPLICA);
     this.node = node;
     this.partition = partition;
     this.timers = timers;

@@ -17,6 +17,7 @@ import io.tidemark.internal.broker.BrokerInput;
 import io.tidemark.internal.controller.actor.ControllerReplica.ControllerMoved;
 import io.tidemark.internal.controller.actor.ControllerReplica.ImageChanged;
 import io.tidemark.internal.coordinator.group.GroupSettings;
+import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -194,7 +195,7 @@ class BrokerActorTest {
           }
         };
     file.start();
-    Logger log = (Logger) LoggerFactory.getLogger(BrokerActor.class);
+    Logger log = (Logger) LoggerFactory.getLogger(NodeLoggerNames.BROKER);
     log.addAppender(file);
     try {
       broker.tell(new ReplicaFailed(PARTITION, 1, "the disk failed", false));
