@@ -40,8 +40,6 @@
   </modules>
 
   <properties>
-    <!-- The public API, without subpackages. The profile "javadoc", .ci/api and ApiTest read this list. -->
-    <api.packages>io.tidemark.common:io.tidemark.storage:io.tidemark.client:io.tidemark.serialization:io.tidemark.cluster:io.tidemark.machine:io.tidemark.testkit:io.tidemark.projection:io.tidemark.entities:io.tidemark.migration:io.tidemark.recipes:io.tidemark.management</api.packages>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The JVMs of the tests live for seconds, so the optimizing compiler would cost more time than it saves.
@@ -822,8 +820,11 @@
               </execution>
             </executions>
             <configuration>
-              <subpackages>${api.packages}</subpackages>
-              <excludePackageNames>io.tidemark.*.*</excludePackageNames>
+              <sourceFileExcludes>
+                <sourceFileExclude>**/internal/**</sourceFileExclude>
+                <!-- Our replacements for classes of Kafka, which are relocated in the jar. -->
+                <sourceFileExclude>org/apache/**</sourceFileExclude>
+              </sourceFileExcludes>
               <skippedModules>tidemark-benchmarks,tidemark-simulator,tidemark-system-tests</skippedModules>
               <legacyMode>true</legacyMode>
               <doclint>all,-missing</doclint>

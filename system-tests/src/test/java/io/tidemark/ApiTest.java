@@ -20,7 +20,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -28,7 +27,7 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The border of the public API, whose packages the main {@code pom.xml} lists. */
+/** Checks the types of the public API, that is, of the packages that are not internal. */
 class ApiTest {
   private static final Path HOME = Path.of("..");
   private static final Pattern OWN_TYPE =
@@ -40,11 +39,7 @@ class ApiTest {
 
   @BeforeAll
   static void readApi() throws Exception {
-    Matcher list =
-        Pattern.compile("<api.packages>(.+)</api.packages>")
-            .matcher(Files.readString(HOME.resolve("pom.xml")));
-    assertTrue(list.find(), "pom.xml has no property api.packages");
-    packages = List.of(list.group(1).split(":"));
+    packages = ProjectFiles.javaApiPackages();
     api = new ArrayList<>();
     for (String name : packages) {
       for (Path source : list(foldersOf(name).get(0))) {

@@ -2,18 +2,21 @@ package io.tidemark;
 
 import static java.util.stream.Collectors.toCollection;
 import static java.util.stream.Collectors.toSet;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -75,6 +78,40 @@ class ArchitectureTest {
           Map.entry(
               "internal.log.read.JournalEntrySource", "the way to the disk, with its IOException"));
 
+  /** Adding a package here promises its public types to applications. */
+  private static final Set<String> API_PACKAGES =
+      Set.of(
+          "client",
+          "cluster",
+          "common",
+          "entities",
+          "machine",
+          "management",
+          "migration",
+          "projection",
+          "recipes",
+          "scaladsl",
+          "serialization",
+          "storage",
+          "testkit");
+
+  private static final int MAX_PACKAGE_SIZE = 22;
+
+  /** The packages that may have more source files, each with its own limit. */
+  private static final Map<String, Integer> LARGE_PACKAGES =
+      Map.of(
+          // An API is one package, which also holds the package-private classes behind it.
+          "client", 90,
+          "machine", 30,
+          // The subtypes of a sealed type must be in its package.
+          "internal.protocol.replica", 32);
+
+  /** Supertypes of classes that Akka creates from configuration, and that no application calls. */
+  private static final String PLUMBING_SUPERTYPES =
+      ".*[.$](MailboxType|\\w*MessageQueue|\\w+Configurator|DowningProvider|ReadJournalProvider"
+          + "|DurableStateStoreProvider|AsyncWriteJournal|SnapshotStore|Lease|Slf4jLogger"
+          + "|SerializerWithStringManifest|JSerializer|AbstractActor|AbstractBehavior)";
+
   private static JavaClasses classes;
 
   @BeforeAll
@@ -89,6 +126,58 @@ class ArchitectureTest {
                         // It has a test of its own, and Kafka's classes in its jar.
                         && !location.contains("kafka-protocol"))
             .importPackages("io.tidemark");
+  }
+
+  @Test
+  void each_published_package_is_a_known_api_package_or_is_named_internal() {
+    assertThat(ProjectFiles.publishedPackages().keySet())
+        .filteredOn(name -> !ProjectFiles.isInternal(name))
+        // The build relocates these packages, together with Kafka's own classes.
+        .filteredOn(name -> !name.startsWith("org.apache.kafka."))
+        .map(name -> name.replace(ROOT, ""))
+        .containsExactlyInAnyOrderElementsOf(API_PACKAGES);
+  }
+
+  @Test
+  void api_packages_have_no_public_plumbing() {
+    List<JavaClass> plumbing = classes.stream().filter(ArchitectureTest::isPlumbing).toList();
+
+    assertThat(plumbing)
+        .isNotEmpty()
+        .filteredOn(type -> API_PACKAGES.contains(packageOf(type)) && isPublic(type))
+        .as("Move these classes to an internal package, or make them package-private")
+        .isEmpty();
+  }
+
+  @Test
+  void packages_are_small_except_for_the_named_ones() {
+    Map<String, Integer> sizes = ProjectFiles.publishedPackages();
+
+    assertThat(sizes.entrySet())
+        .filteredOn(
+            size ->
+                size.getValue()
+                    > LARGE_PACKAGES.getOrDefault(
+                        size.getKey().replace(ROOT, ""), MAX_PACKAGE_SIZE))
+        .as("Split these packages by topic")
+        .isEmpty();
+    assertThat(LARGE_PACKAGES.keySet())
+        .as("Remove the exceptions that are no longer needed")
+        .allMatch(name -> sizes.getOrDefault(ROOT + name, 0) > MAX_PACKAGE_SIZE);
+  }
+
+  /** The reference is exempt, because it lists default settings, some of which name classes. */
+  @Test
+  void examples_and_guides_name_nothing_internal() {
+    Pattern internal = Pattern.compile("io\\.tidemark(\\.\\w+)*\\.internal\\b");
+
+    assertThat(
+            Stream.of("examples", "README.md", "docs/learn", "docs/how-to")
+                .flatMap(
+                    path -> ProjectFiles.below(path, "java|scala|md|conf|xml|properties|ya?ml")))
+        .isNotEmpty()
+        .filteredOn(file -> internal.matcher(ProjectFiles.read(file)).find())
+        .isEmpty();
   }
 
   @Test
@@ -195,6 +284,18 @@ class ArchitectureTest {
     }
 
     assertEquals(2, Impurity.THREADS.in(new ClassFileImporter().importClass(Shared.class)).count());
+  }
+
+  private static boolean isPlumbing(JavaClass type) {
+    return type.getSimpleName().matches(".*(Mailbox|Dispatcher|Actor|Logger|Plugin)")
+        || type.getAllClassesSelfIsAssignableTo().stream()
+            .map(JavaClass::getName)
+            .anyMatch(name -> !name.startsWith(ROOT) && name.matches(PLUMBING_SUPERTYPES));
+  }
+
+  private static boolean isPublic(JavaClass type) {
+    return type.getModifiers().contains(JavaModifier.PUBLIC)
+        && type.getEnclosingClass().map(ArchitectureTest::isPublic).orElse(true);
   }
 
   private static Stream<JavaClass> server() {

@@ -191,9 +191,8 @@ class SourcesTest {
   }
 
   @Test
-  void the_apis_javadoc_cites_no_rule_without_a_link() throws IOException {
-    String pom = Files.readString(Path.of("../pom.xml"));
-    Set<String> api = Set.of(pom.split("</?api.packages>")[1].split(":"));
+  void the_apis_javadoc_cites_no_rule_without_a_link() {
+    List<String> api = ProjectFiles.javaApiPackages();
     Pattern rule =
         Pattern.compile(
             "(?m)^ */?\\*.*\\b((?!S3)[A-Z]|ADR |(?i:rule|invariant|scenario)s? )\\d{1,2}[a-z]?\\b");

@@ -3,14 +3,12 @@ package io.tidemark.storage;
 import akka.NotUsed;
 import akka.actor.ExtendedActorSystem;
 import akka.persistence.query.EventEnvelope;
-import akka.persistence.query.ReadJournalProvider;
 import akka.persistence.query.javadsl.CurrentEventsByPersistenceIdQuery;
 import akka.persistence.query.javadsl.CurrentPersistenceIdsQuery;
 import akka.persistence.query.javadsl.EventsByPersistenceIdQuery;
 import akka.persistence.query.javadsl.PersistenceIdsQuery;
 import akka.persistence.query.javadsl.ReadJournal;
 import akka.stream.javadsl.Source;
-import com.typesafe.config.Config;
 import io.tidemark.internal.journal.LocalStorage;
 import io.tidemark.internal.journal.PluginSettings;
 import io.tidemark.internal.journal.log.SegmentLogRegistry;
@@ -30,28 +28,11 @@ import java.util.concurrent.Executor;
  * The read journal plugin. It reads acknowledged events directly from the segment files. It skips
  * deleted events, and an unreadable event fails the stream.
  */
-public final class SegmentReadJournal implements ReadJournalProvider {
+public final class SegmentReadJournal {
   /** The configuration path, which identifies the plugin in {@code PersistenceQuery}. */
   public static final String IDENTIFIER = PluginSettings.READ_JOURNAL;
 
-  private final Java java;
-  private final Scala scala;
-
-  /** Akka calls this. */
-  public SegmentReadJournal(ExtendedActorSystem system, Config config, String path) {
-    java = new Java(system, PluginSettings.refreshInterval(config.atPath(path), path));
-    scala = new Scala(java);
-  }
-
-  @Override
-  public Java javadslReadJournal() {
-    return java;
-  }
-
-  @Override
-  public Scala scaladslReadJournal() {
-    return scala;
-  }
+  private SegmentReadJournal() {}
 
   /** The Java API of the queries. */
   public static final class Java
@@ -65,7 +46,7 @@ public final class SegmentReadJournal implements ReadJournalProvider {
     private final Executor blocking;
     private final Duration refreshInterval;
 
-    private Java(ExtendedActorSystem system, Duration refreshInterval) {
+    Java(ExtendedActorSystem system, Duration refreshInterval) {
       LocalStorage storage = LocalStorage.get(system);
       this.logs = storage.logs();
       this.codec = new JournalEventCodec(system, storage.buffers());
@@ -133,7 +114,7 @@ public final class SegmentReadJournal implements ReadJournalProvider {
           akka.persistence.query.scaladsl.PersistenceIdsQuery {
     private final Java java;
 
-    private Scala(Java java) {
+    Scala(Java java) {
       this.java = java;
     }
 
