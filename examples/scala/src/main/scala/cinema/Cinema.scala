@@ -11,7 +11,7 @@ object Cinema {
     val config = ConfigFactory.load()
     Tidemark.checkSettings(config)
     val system = ActorSystem[Nothing](Behaviors.empty[Nothing], "cinema", config)
-    Tidemark(system).refused.foreach(_ => system.terminate())(system.executionContext)
+    Tidemark(system).whenFailed.foreach(_ => system.terminate())(system.executionContext)
     Tidemark(system).joinCluster(() => system.terminate())
     Machines(system).init(Show.Type)
   }

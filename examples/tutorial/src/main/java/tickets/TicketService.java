@@ -25,7 +25,7 @@ public final class TicketService {
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "tickets", config);
     Tidemark node = Tidemark.get(system);
     node.joinCluster(system::terminate);
-    node.refused().thenRun(system::terminate); // The directory belongs to another cluster.
+    node.whenFailed().thenRun(system::terminate); // The directory belongs to another cluster.
     BoxOffice office = new BoxOffice(system);
 
     http.createContext("/", request -> handle(office, request));

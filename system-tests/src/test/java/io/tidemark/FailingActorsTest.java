@@ -15,6 +15,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.common.NodeFailure;
 import io.tidemark.entities.JournalProjection;
 import io.tidemark.entities.Outbox;
 import io.tidemark.machine.Machines;
@@ -140,11 +141,12 @@ class FailingActorsTest {
     ActorSystem<Void> system = KIT.node(1);
     Tidemark node = Tidemark.get(system);
     CompletionStage<Boolean> looksWell =
-        node.refused().thenApply(reason -> node.isReady() || isAlive(system));
+        node.whenFailed().thenApply(reason -> node.isReady() || isAlive(system));
 
     send(system, path, Kill.getInstance());
 
-    String reason = await(node.refused());
+    assertEquals(NodeFailure.Reason.INTERNAL_ERROR, await(node.whenFailed()).reason());
+    String reason = await(node.whenFailed()).message();
     await(system.getWhenTerminated());
     until(() -> KIT.node(1) != system);
     assertTrue(reason.matches("Tidemark's actor /system/" + path + ".* has failed: .*"), reason);
@@ -164,7 +166,8 @@ class FailingActorsTest {
     Outbox.start(system, "o", "A", producer, event -> List.of());
     send(system, "Materializers/.*/flow-.*", Kill.getInstance());
 
-    String reason = await(node.refused());
+    assertEquals(NodeFailure.Reason.INTERNAL_ERROR, await(node.whenFailed()).reason());
+    String reason = await(node.whenFailed()).message();
     until(() -> KIT.node(1) != system);
     assertTrue(reason.contains("outbox o"), reason);
   }

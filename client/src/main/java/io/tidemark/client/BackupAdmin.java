@@ -2,9 +2,9 @@ package io.tidemark.client;
 
 import akka.Done;
 import io.tidemark.common.Backup;
-import io.tidemark.common.BackupCheck;
+import io.tidemark.common.BackupCheckResult;
 import io.tidemark.common.BackupProgress;
-import io.tidemark.common.BackupStatus;
+import io.tidemark.common.ContinuousBackupStatus;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -70,7 +70,7 @@ public final class BackupAdmin {
    *
    * @param url empty for the cluster's own store
    */
-  public CompletionStage<BackupCheck> verify(String url, Consumer<BackupProgress> progress) {
+  public CompletionStage<BackupCheckResult> verify(String url, Consumer<BackupProgress> progress) {
     return pool.deliver(
         run(new BackupTask(Kind.VERIFY, url), progress).thenApply(BackupTaskState::check));
   }
@@ -109,7 +109,7 @@ public final class BackupAdmin {
   }
 
   /** Whether backups are on, and how old the last complete one is. */
-  public CompletionStage<BackupStatus> status() {
+  public CompletionStage<ContinuousBackupStatus> status() {
     return pool.deliver(
         require(new ControllerRequest.DescribeBackups())
             .thenApply(it -> ((ControllerResponse.BackupsDescribed) it).status()));

@@ -1,9 +1,19 @@
 package io.tidemark.client;
 
-/**
- * A registered broker.
- *
- * @param address {@code host:port} by which this client reaches it
- * @param fenced whether it counts as dead
- */
-public record BrokerDescription(int id, String address, boolean fenced) {}
+import akka.annotation.DoNotInherit;
+
+/** A snapshot of a broker that is registered with the controller. */
+@DoNotInherit
+public interface BrokerDescription {
+  /** Returns the broker's {@code tidemark.broker.id}. */
+  int id();
+
+  /** Returns the {@code host:port} at which this client reaches the broker. */
+  String address();
+
+  /**
+   * Returns whether the controller regards the broker as unavailable, for example because its
+   * heartbeats have stopped.
+   */
+  boolean fenced();
+}

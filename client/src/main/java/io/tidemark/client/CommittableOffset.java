@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import akka.Done;
+import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.client.internal.consumer.OffsetGapDetector;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import java.util.List;

@@ -43,7 +43,7 @@ final class CompactionAdmin {
         .mapConcat(targets -> targets)
         .mapAsync(PARALLELISM, this::compact)
         .runWith(Sink.seq(), system)
-        .thenApply(CompactionResult::new);
+        .thenApply(Results.Compaction::new);
   }
 
   private CompletionStage<List<Target>> targets(
@@ -51,7 +51,7 @@ final class CompactionAdmin {
     PartitionId id = new PartitionId(topic.topicId(), partition);
     return readers
         .ofLeader(name, partition)
-        .thenCompose(leader -> leader.latest().whenComplete((end, failure) -> leader.close()))
+        .thenCompose(leader -> leader.latest().whenComplete((end, failure) -> leader.stop()))
         .thenApply(
             end ->
                 topic.partitions().get(partition).replicas().stream()

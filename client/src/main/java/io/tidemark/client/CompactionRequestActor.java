@@ -165,7 +165,7 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
   private Behavior<Object> end(long freed, long remaining, @Nullable String skipped) {
     int partition = target.partition().partition();
     result.complete(
-        new CompactionResult.Replica(partition, target.broker(), freed, remaining, skipped));
+        new Results.CompactedReplica(partition, target.broker(), freed, remaining, skipped));
     return Behaviors.stopped();
   }
 

@@ -8,6 +8,8 @@ import akka.stream.BoundedSourceQueue;
 import akka.stream.RestartSettings;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.ConsumerActor.Commits;
+import io.tidemark.client.internal.LoggerNames;
+import io.tidemark.client.internal.consumer.ConsumerRestarts;
 import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.supervision.ActorFailurePolicy;

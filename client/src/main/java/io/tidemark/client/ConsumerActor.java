@@ -24,12 +24,12 @@ import io.tidemark.client.internal.core.consumer.GroupMemberCore;
 import io.tidemark.client.internal.core.consumer.GroupMemberEffect;
 import io.tidemark.client.internal.core.consumer.GroupMemberSettings;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.internal.protocol.group.GroupResponse.AssignedPartition;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.wire.BrokerMessage.AskGroup;
 import io.tidemark.internal.wire.BrokerMessage.GroupAnswered;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
@@ -381,7 +381,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
           .getLog()
           .error(
               "Consumer of {}{} stopped because its stream failed: {}. {}",
-              setup.subscription().text(),
+              describe(setup.subscription()),
               isGroupUsed ? " in group " + setup.settings().groupId() : "",
               ended.failure().toString(),
               ended.failure() instanceof SerializationException
@@ -583,5 +583,11 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private long now() {
     return System.nanoTime() - origin;
+  }
+
+  private static String describe(Subscription subscription) {
+    return subscription instanceof Subscription.Topics it
+        ? it.topics().toString()
+        : ((Subscription.Assignment) subscription).partitions().keySet().toString();
   }
 }

@@ -55,7 +55,7 @@ final class GroupAdmin {
 
   CompletionStage<SortedMap<String, GroupState>> list() {
     return metadata
-        .describeTopic(TopicName.GROUPS)
+        .lookUp(TopicName.GROUPS)
         .thenCompose(
             topic -> {
               CompletionStage<SortedMap<String, GroupState>> all =
@@ -99,7 +99,7 @@ final class GroupAdmin {
                               .thenCombine(
                                   membership(groupId),
                                   (progress, group) ->
-                                      new GroupDescription(
+                                      new Results.Group(
                                           groupId,
                                           progress,
                                           group.state(),
@@ -161,7 +161,7 @@ final class GroupAdmin {
     return readers
         .ofLeader(partition.topic(), partition.partition())
         .thenCompose(
-            reader -> progress(reader, committed).whenComplete((found, failure) -> reader.close()))
+            reader -> progress(reader, committed).whenComplete((found, failure) -> reader.stop()))
         .thenApply(progress -> Map.entry(partition, progress));
   }
 
@@ -178,7 +178,7 @@ final class GroupAdmin {
                     .exceptionally(failure -> true)
                     .thenApply(
                         lags ->
-                            new GroupDescription.Progress(
+                            new Results.GroupProgress(
                                 committed, latest, lags ? Math.max(0, latest - committed) : 0)));
   }
 

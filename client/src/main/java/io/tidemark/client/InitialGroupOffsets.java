@@ -4,6 +4,7 @@ import akka.pattern.Patterns;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
@@ -109,7 +110,7 @@ final class InitialGroupOffsets {
   private CompletionStage<CommittedOffset> end(String topic, PartitionId partition) {
     return client
         .reader(topic, partition.partition(), settings.isolation())
-        .thenCompose(reader -> reader.latest().whenComplete((end, failure) -> reader.close()))
+        .thenCompose(reader -> reader.latest().whenComplete((end, failure) -> reader.stop()))
         .thenApply(end -> new CommittedOffset(partition, end, -1));
   }
 }

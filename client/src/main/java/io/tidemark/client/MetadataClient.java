@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import io.tidemark.client.internal.TopicDiscovery;
 import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -12,6 +13,7 @@ import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.internal.wire.BrokerMessage.TopicsListed;
 import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
 import java.time.Duration;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -101,7 +103,7 @@ final class MetadataClient {
 
   /** The broker that answers may learn of the topic later than the controller. */
   private CompletionStage<UUID> idOf(String topic) {
-    return describeTopic(topic, found -> found.topicId() != null || found.error() != ErrorCode.NONE)
+    return lookUp(topic, found -> found.topicId() != null || found.error() != ErrorCode.NONE)
         .thenApply(
             found -> {
               UUID id = found.topicId();
@@ -113,11 +115,34 @@ final class MetadataClient {
             });
   }
 
-  CompletionStage<TopicDescription> describeTopic(@Nullable String topic) {
-    return describeTopic(topic, found -> true);
+  CompletionStage<TopicDescription> describeTopic(String topic) {
+    return lookUp(topic)
+        .thenApply(
+            found -> {
+              if (found.topicId() == null) {
+                throw new TopicException(
+                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicDiscovery.NO_SUCH_TOPIC);
+              }
+              return new Results.Topic(
+                  topic,
+                  found.topicId(),
+                  List.copyOf(found.partitions()),
+                  found.brokers(),
+                  found.unfenced(),
+                  found.controllerId());
+            });
   }
 
-  private CompletionStage<TopicDescription> describeTopic(
+  /**
+   * Returns a broker's answer, in which an unknown topic has a null ID and no partitions.
+   *
+   * @param topic null to ask only about the brokers
+   */
+  CompletionStage<TopicDescribed> lookUp(@Nullable String topic) {
+    return lookUp(topic, found -> true);
+  }
+
+  private CompletionStage<TopicDescribed> lookUp(
       @Nullable String topic, Predicate<TopicDescribed> isFinal) {
     return RequestRetrier.orFail(
             retrier.any(
@@ -126,16 +151,7 @@ final class MetadataClient {
                 DESCRIBE,
                 isFinal),
             silence -> new TopicException(silence.error(), topic, silence.getMessage()))
-        .thenApply(MetadataClient::authorized)
-        .thenApply(
-            found ->
-                new TopicDescription(
-                    topic,
-                    found.topicId(),
-                    found.partitions(),
-                    found.brokers(),
-                    found.unfenced(),
-                    found.controllerId()));
+        .thenApply(MetadataClient::authorized);
   }
 
   private static TopicDescribed authorized(TopicDescribed found) {

@@ -234,7 +234,7 @@ final class PartitionFeed {
               done.whenComplete(
                   (ok, failure) -> {
                     run.share().close();
-                    reader.close();
+                    reader.stop();
                   });
               return notUsed();
             });

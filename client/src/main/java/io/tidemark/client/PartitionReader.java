@@ -3,6 +3,7 @@ package io.tidemark.client;
 import akka.Done;
 import akka.NotUsed;
 import akka.actor.typed.ActorRef;
+import akka.annotation.DoNotInherit;
 import akka.japi.Pair;
 import akka.stream.ActorAttributes;
 import akka.stream.Supervision;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads one partition up to the high watermark. It follows the partition's leader, and answers
  * calls one after the other. A call without an answer within {@code tidemark.client.api-timeout}
- * fails with a {@link ReadException} that contains the reason. After {@link #close}, or when the
+ * fails with a {@link ReadException} that contains the reason. After {@link #stop}, or when the
  * actor system has ended, all calls fail with an {@link IllegalStateException}.
  */
 public final class PartitionReader {
@@ -134,17 +135,24 @@ public final class PartitionReader {
         fetch(offset, -1, FETCH_BYTES, timeout)
             .thenApply(
                 served ->
-                    new Batches(served.response().records(), served.response().highWatermark())));
+                    new FetchedBatches(
+                        served.response().records(), served.response().highWatermark())));
   }
 
-  /**
-   * The result of a fetch.
-   *
-   * @param records whole batches in Kafka's format v2; the first may begin before the requested
-   *     offset
-   * @param highWatermark the offset after the partition's last committed record
-   */
-  public record Batches(ByteBuffer records, long highWatermark) {}
+  /** The raw result of a fetch. */
+  @DoNotInherit
+  public interface Batches {
+    /**
+     * Returns whole record batches in Kafka's format v2. The first batch may begin before the
+     * requested offset.
+     */
+    ByteBuffer records();
+
+    /** Returns the offset that follows the partition's last committed record. */
+    long highWatermark();
+  }
+
+  private record FetchedBatches(ByteBuffer records, long highWatermark) implements Batches {}
 
   /**
    * Like {@link #fetch(long)}, but without a time limit. Can also fail with {@link
@@ -261,8 +269,9 @@ public final class PartitionReader {
   }
 
   /** Closes the reader. Unanswered calls fail. */
-  public void close() {
+  public CompletionStage<Done> stop() {
     ended.complete(Done.getInstance());
     actor.tell(new ReaderActor.Close());
+    return pool.deliver(ended.copy());
   }
 }

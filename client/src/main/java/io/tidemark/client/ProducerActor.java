@@ -11,6 +11,7 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.client.internal.TopicDiscovery;
 import io.tidemark.client.internal.core.producer.OutgoingRecord;
 import io.tidemark.client.internal.core.producer.ProducerCore;
@@ -284,7 +285,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     } else if (effect instanceof ProducerEffect.Succeeded success) {
       tell(
           success.records(),
-          i -> new RecordMetadata(topic, success.partition(), success.offset(i)),
+          i -> new Results.Written(topic, success.partition(), success.offset(i)),
           null);
     } else if (effect instanceof ProducerEffect.Failed failure) {
       tell(

@@ -1,8 +1,18 @@
 package io.tidemark.client;
 
-/**
- * The position of a written record.
- *
- * @param offset −1 with acks=0, because the broker does not return it
- */
-public record RecordMetadata(String topic, int partition, long offset) {}
+import akka.annotation.DoNotInherit;
+
+/** The position at which a producer's record was written. */
+@DoNotInherit
+public interface RecordMetadata {
+  /** Returns the topic's name. */
+  String topic();
+
+  /** Returns the partition number, starting at 0. */
+  int partition();
+
+  /**
+   * Returns the record's offset, or -1 with {@code acks = 0}, where the broker does not report it.
+   */
+  long offset();
+}

@@ -1,55 +1,54 @@
 package io.tidemark.client;
 
-import io.tidemark.internal.wire.ReplicaMessage;
-import java.util.Collections;
+import akka.annotation.DoNotInherit;
 import java.util.NavigableMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The state of one replica.
- *
- * @param partition its number in the topic
- * @param leader whether it leads the partition
- * @param lastEpoch the leader epoch of its last record; −1 when it has none
- * @param startOffset offset of its first record
- * @param endOffset offset of the next record that it will append
- * @param truncatedRecords how many records it has truncated since its start, to follow a leader
- * @param refusedBatches how many fetched batches it has rejected since its start, because they were
- *     damaged or misplaced
- * @param failure why the replica is offline; null when its log works
- * @param epochsByStartOffset the last 32 leader epochs in its log, each under the offset at which
- *     the epoch starts
- */
-public record ReplicaDescription(
-    int partition,
-    int brokerId,
-    boolean leader,
-    int leaderEpoch,
-    int lastEpoch,
-    long startOffset,
-    long endOffset,
-    long highWatermark,
-    long truncatedRecords,
-    long refusedBatches,
-    @Nullable String failure,
-    NavigableMap<Long, Integer> epochsByStartOffset) {
+/** A snapshot of one replica of a partition, as reported by the replica itself. */
+@DoNotInherit
+public interface ReplicaDescription {
+  /** Returns the partition number. */
+  int partition();
 
-  static ReplicaDescription of(ReplicaMessage.Described it) {
-    NavigableMap<Long, Integer> epochs = new TreeMap<>();
-    it.details().epochs().forEach(epoch -> epochs.put(epoch.startOffset(), epoch.epoch()));
-    return new ReplicaDescription(
-        it.partition().partition(),
-        it.brokerId(),
-        it.leader(),
-        it.leaderEpoch(),
-        it.lastEpoch(),
-        it.startOffset(),
-        it.endOffset(),
-        it.highWatermark(),
-        it.truncatedRecords(),
-        it.refusedBatches(),
-        it.failure(),
-        Collections.unmodifiableNavigableMap(epochs));
-  }
+  /** Returns the ID of the replica's broker. */
+  int brokerId();
+
+  /** Returns whether the replica is acting as the partition's leader. */
+  boolean leader();
+
+  /** Returns the latest leader epoch that the replica knows. */
+  int leaderEpoch();
+
+  /** Returns the leader epoch of the replica's last record, or -1 if it has no records. */
+  int lastEpoch();
+
+  /** Returns the first offset in the replica's log. */
+  long startOffset();
+
+  /** Returns the offset of the next record that the replica will append. */
+  long endOffset();
+
+  /** Returns the offset below which the replica knows all records to be committed. */
+  long highWatermark();
+
+  /**
+   * Returns how many records the replica has truncated since it started, in order to match a
+   * leader's log.
+   */
+  long truncatedRecords();
+
+  /**
+   * Returns how many fetched batches the replica has rejected since it started, because they were
+   * corrupt or did not continue its log.
+   */
+  long refusedBatches();
+
+  /** Returns why the replica is offline, or null if its log is working. */
+  @Nullable String failure();
+
+  /**
+   * Returns up to 32 of the latest leader epochs in the replica's log, each keyed by the offset at
+   * which the epoch starts.
+   */
+  NavigableMap<Long, Integer> epochsByStartOffset();
 }

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.client.internal.core.producer.OutgoingRecord;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Settled;
 import io.tidemark.client.internal.producer.ProducerMemoryLimiter;

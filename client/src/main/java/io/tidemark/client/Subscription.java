@@ -6,9 +6,6 @@ import java.util.Set;
 /** The topics or partitions that a consumer reads; create one with {@link Subscriptions}. */
 public sealed interface Subscription {
 
-  /** The topics or partitions as a text for log messages. */
-  String text();
-
   /** Topics whose partitions the group distributes among its members. */
   record Topics(Set<String> topics) implements Subscription {
     public Topics {
@@ -16,11 +13,6 @@ public sealed interface Subscription {
       if (topics.isEmpty()) {
         throw new IllegalArgumentException("no topic to subscribe to; give at least one");
       }
-    }
-
-    @Override
-    public String text() {
-      return topics.toString();
     }
   }
 
@@ -31,11 +23,6 @@ public sealed interface Subscription {
       if (partitions.isEmpty()) {
         throw new IllegalArgumentException("no partition to read; give at least one");
       }
-    }
-
-    @Override
-    public String text() {
-      return partitions.keySet().toString();
     }
   }
 }

@@ -50,6 +50,7 @@ public final class Table<K, V> implements AutoCloseable {
         (started, failure) -> {
           if (failure != null) {
             view.end(failure);
+            view.actorStopped.complete(Done.getInstance());
           }
         });
   }
@@ -107,5 +108,10 @@ public final class Table<K, V> implements AutoCloseable {
   public void close() {
     view.end(null);
     actor.thenAccept(it -> it.tell(new TableActor.Close()));
+  }
+
+  public CompletionStage<Done> stop() {
+    close();
+    return pool.deliver(view.actorStopped.copy());
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import akka.Done;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
 import akka.actor.typed.javadsl.AbstractBehavior;
@@ -16,6 +17,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.serialization.SerializationException;
 import java.time.Duration;
 import java.util.List;
@@ -33,7 +35,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
 
   private record Tick() implements Command {}
 
-  private record Described(TopicDescription topic) implements Command {}
+  private record Described(TopicDescribed topic) implements Command {}
 
   private record LookupFailed(Throwable failure) implements Command {}
 
@@ -95,7 +97,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   }
 
   private Behavior<Command> onDescribed(Described described) {
-    TopicDescription found = described.topic();
+    TopicDescribed found = described.topic();
     return perform(core.described(found.topicId(), found.partitions().size()));
   }
 
@@ -161,7 +163,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     } else if (effect instanceof TableEffect.CaughtUp<K, V> caughtUp) {
       view.caughtUp(caughtUp.calls());
     } else if (effect instanceof TableEffect.LookUp) {
-      getContext().pipeToSelf(settings.client().describeTopic(topic), TableActor::described);
+      getContext().pipeToSelf(settings.client().metadata().lookUp(topic), TableActor::described);
     } else if (effect instanceof TableEffect.Read<K, V> read) {
       await(
           readers.open(read.topicId(), read.partition()),
@@ -180,7 +182,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     }
   }
 
-  private static Command described(TopicDescription found, @Nullable Throwable failure) {
+  private static Command described(TopicDescribed found, @Nullable Throwable failure) {
     return failure == null ? new Described(found) : new LookupFailed(FailureCauses.cause(failure));
   }
 
@@ -213,6 +215,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   private Behavior<Command> onPostStop(PostStop signal) {
     view.end(new IllegalStateException("its actor system has ended, or its actor has failed"));
     readers.close();
+    view.actorStopped.complete(Done.getInstance());
     return this;
   }
 }

@@ -122,7 +122,7 @@ final class TableReaders<K, V> {
   }
 
   void close() {
-    forRecords.forEach(reader -> reader.thenAccept(PartitionReader::close));
-    forEnds.forEach(reader -> reader.thenAccept(PartitionReader::close));
+    forRecords.forEach(reader -> reader.thenAccept(PartitionReader::stop));
+    forEnds.forEach(reader -> reader.thenAccept(PartitionReader::stop));
   }
 }

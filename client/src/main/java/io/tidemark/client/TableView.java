@@ -38,6 +38,9 @@ final class TableView<K, V> {
     private @Nullable CompletableFuture<Optional<List<TableChange<K, V>>>> demand;
   }
 
+  /** Completes when the table's actor has stopped, or has failed to start. */
+  final CompletableFuture<Done> actorStopped = new CompletableFuture<>();
+
   private final String topic;
   private final Map<K, V> values = new ConcurrentHashMap<>();
   private final Set<Subscriber<K, V>> subscribers = new HashSet<>();

@@ -3,13 +3,12 @@ package io.tidemark.client;
 import static java.util.Objects.requireNonNull;
 
 import akka.Done;
-import io.tidemark.client.internal.TopicDiscovery;
 import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
-import io.tidemark.common.PartitionState;
-import io.tidemark.common.QuorumDescription;
+import io.tidemark.common.PartitionDescription;
+import io.tidemark.common.QuorumInfo;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
@@ -107,17 +106,7 @@ public final class TidemarkAdmin {
 
   /** The partitions of a topic. Fails when the topic does not exist. */
   public CompletionStage<TopicDescription> describeTopic(String topic) {
-    return pool.deliver(
-        metadata
-            .describeTopic(topic)
-            .thenApply(
-                found -> {
-                  if (found.topicId() == null) {
-                    throw new TopicException(
-                        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicDiscovery.NO_SUCH_TOPIC);
-                  }
-                  return found;
-                }));
+    return pool.deliver(metadata.describeTopic(topic));
   }
 
   /**
@@ -198,14 +187,14 @@ public final class TidemarkAdmin {
   public CompletionStage<List<BrokerDescription>> describeBrokers() {
     return pool.deliver(
         metadata
-            .describeTopic(null)
+            .lookUp(null)
             .thenApply(
                 cluster ->
                     cluster.brokers().keySet().stream()
                         .sorted()
-                        .map(
+                        .<BrokerDescription>map(
                             id ->
-                                new BrokerDescription(
+                                new Results.Broker(
                                     id,
                                     requireNonNull(cluster.brokers().get(id)),
                                     !cluster.unfenced().contains(id)))
@@ -261,11 +250,11 @@ public final class TidemarkAdmin {
   }
 
   /** The leader and the voters of the controller quorum, and how far each has replicated. */
-  public CompletionStage<QuorumDescription> describeQuorum() {
+  public CompletionStage<QuorumInfo> describeQuorum() {
     return pool.deliver(
         metadata
             .require(null, new DescribeQuorum())
-            .thenApply(found -> ((QuorumDescribed) found).quorum()));
+            .thenApply(found -> Results.quorum(((QuorumDescribed) found).quorum())));
   }
 
   private CompletionStage<Done> change(@Nullable String topic, ControllerRequest request) {
@@ -333,7 +322,7 @@ public final class TidemarkAdmin {
             .ofLeader(topic, partition)
             .thenCompose(
                 leader ->
-                    leader.deleteBefore(offset).whenComplete((start, failure) -> leader.close())));
+                    leader.deleteBefore(offset).whenComplete((start, failure) -> leader.stop())));
   }
 
   /**
@@ -364,8 +353,8 @@ public final class TidemarkAdmin {
 
   /**
    * Moves a partition to other brokers while it is in use. Completes when the move has begun: the
-   * new replicas copy the log, then the old ones are removed, see {@link PartitionState}. Fails
-   * with {@link TopicException}.
+   * new replicas copy the log, then the old ones are removed, see {@link PartitionDescription}.
+   * Fails with {@link TopicException}.
    *
    * @param brokers the preferred leader first; null cancels a move. It replaces a move under way
    */
@@ -396,7 +385,7 @@ public final class TidemarkAdmin {
 
     CompletionStage<ControllerAnswered> answer =
         metadata
-            .describeTopic(null)
+            .lookUp(null)
             .thenCompose(
                 cluster ->
                     nodes.ask(
@@ -434,7 +423,7 @@ public final class TidemarkAdmin {
   public CompletionStage<ReplicaDescription> describeReplica(
       TopicDescription topic, int partition, int broker) {
     String address = topic.brokers().get(broker);
-    if (topic.topicId() == null || partition < 0 || address == null) {
+    if (partition < 0 || address == null) {
       ErrorCode error = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       String reason = "partition %s or broker %s does not exist".formatted(partition, broker);
       return CompletableFuture.failedFuture(new TopicException(error, topic.topic(), reason));
@@ -453,6 +442,6 @@ public final class TidemarkAdmin {
                         topic.topic(),
                         "broker %s did not describe its replica of partition %s: %s"
                             .formatted(broker, partition, silence.getMessage())))
-            .thenApply(ReplicaDescription::of));
+            .thenApply(Results::replica));
   }
 }

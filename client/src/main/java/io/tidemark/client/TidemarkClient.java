@@ -1,15 +1,20 @@
 package io.tidemark.client;
 
+import akka.Done;
 import akka.actor.Address;
+import akka.actor.Cancellable;
+import akka.actor.ClassicActorSystemProvider;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.Adapter;
 import com.typesafe.config.Config;
 import io.tidemark.client.internal.ActorSpawner;
 import io.tidemark.client.internal.ClientShutdown;
+import io.tidemark.client.internal.NodeOwnedClient;
 import io.tidemark.client.internal.consumer.CommitterConfig;
 import io.tidemark.client.internal.consumer.ConsumerConfig;
 import io.tidemark.client.internal.core.producer.ProducerCoreSettings;
@@ -56,6 +61,8 @@ public final class TidemarkClient {
   private final MetadataClient metadata;
   private final PartitionReaderFactory readers;
   private final ClientShutdown shutdown = new ClientShutdown();
+  private final Cancellable shutdownTask;
+  private @Nullable CompletionStage<Done> stopped;
 
   private TidemarkClient(ActorSystem<?> system, ClusterNodes nodes) {
     Config config = Objects.requireNonNull(system, "system").settings().config();
@@ -71,8 +78,9 @@ public final class TidemarkClient {
     this.spawner = new ActorSpawner(system, CLIENTS + "-" + UUID.randomUUID());
     this.metadata = new MetadataClient(retrier);
     this.readers = new PartitionReaderFactory(nodes, spawner, pool, apiTimeout);
-    CoordinatedShutdown.get(system)
-        .addTask(CoordinatedShutdown.PhaseServiceStop(), CLIENTS, shutdown::run);
+    this.shutdownTask =
+        CoordinatedShutdown.get(system)
+            .addCancellableTask(CoordinatedShutdown.PhaseServiceStop(), CLIENTS, shutdown::run);
   }
 
   /**
@@ -82,8 +90,9 @@ public final class TidemarkClient {
    * @param bootstrap {@code host:port} of the client ports of some brokers; at least one
    * @throws IllegalArgumentException when an address or a setting is wrong
    */
-  public static TidemarkClient connect(ActorSystem<?> system, List<String> bootstrap) {
-    return new TidemarkClient(system, ClusterNodes.ofClientPorts(system, bootstrap));
+  public static TidemarkClient connect(ClassicActorSystemProvider system, List<String> bootstrap) {
+    ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
+    return new TidemarkClient(typed, ClusterNodes.ofClientPorts(typed, bootstrap));
   }
 
   /**
@@ -94,8 +103,10 @@ public final class TidemarkClient {
    * @param bootstrap {@code host:port} of the actor systems of some brokers; at least one
    * @throws IllegalArgumentException when there is no address, or a setting is wrong
    */
-  public static TidemarkClient connectByRemoting(ActorSystem<?> system, List<String> bootstrap) {
-    return new TidemarkClient(system, new ClusterNodes(system, bootstrap));
+  public static TidemarkClient connectByRemoting(
+      ClassicActorSystemProvider system, List<String> bootstrap) {
+    ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
+    return new TidemarkClient(typed, new ClusterNodes(typed, bootstrap));
   }
 
   /**
@@ -195,6 +206,10 @@ public final class TidemarkClient {
     return new GroupCoordinatorClient(nodes, retrier);
   }
 
+  MetadataClient metadata() {
+    return metadata;
+  }
+
   ClusterNodes nodes() {
     return nodes;
   }
@@ -278,8 +293,27 @@ public final class TidemarkClient {
   public CompletionStage<ClusterDescription> describeCluster() {
     return pool.deliver(
         metadata
-            .describeTopic(null)
-            .thenApply(
-                it -> new ClusterDescription(it.brokers(), it.unfenced(), it.controllerId())));
+            .lookUp(null)
+            .thenApply(it -> new Results.Cluster(it.brokers(), it.unfenced(), it.controllerId())));
+  }
+
+  public synchronized CompletionStage<Done> stop() {
+    if (NodeOwnedClient.get(system).is(this)) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException(
+              "The client of a node cannot be stopped, because the node's own services use it. Stop the whole node with Tidemark.stop() instead."));
+    }
+    if (stopped == null) {
+      stopped =
+          shutdown
+              .stop()
+              .thenCompose(drained -> spawner.stop())
+              .whenComplete(
+                  (done, failure) -> {
+                    nodes.close();
+                    shutdownTask.cancel();
+                  });
+    }
+    return pool.deliver(stopped.toCompletableFuture().copy());
   }
 }

@@ -1,25 +1,32 @@
 package io.tidemark.client;
 
-import io.tidemark.common.PartitionState;
+import akka.annotation.DoNotInherit;
+import io.tidemark.common.PartitionDescription;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A broker's metadata about a topic and the cluster.
- *
- * @param topic null in a description of only the cluster
- * @param topicId null when the broker does not know the topic
- * @param partitions the partitions by number
- * @param brokers the addresses of all registered brokers, by ID
- * @param unfenced IDs of the brokers that are available
- * @param controllerId the active controller; −1 when unknown
+ * A snapshot of an existing topic, together with the brokers that were registered at that moment.
+ * It comes from one broker's metadata, which can lag behind the controller's.
  */
-public record TopicDescription(
-    @Nullable String topic,
-    @Nullable UUID topicId,
-    List<PartitionState> partitions,
-    Map<Integer, String> brokers,
-    List<Integer> unfenced,
-    int controllerId) {}
+@DoNotInherit
+public interface TopicDescription {
+  /** Returns the topic's name. */
+  String topic();
+
+  /** Returns the topic's ID. A topic that is deleted and created again gets a new ID. */
+  UUID topicId();
+
+  /** Returns the partitions, indexed by partition number. */
+  List<PartitionDescription> partitions();
+
+  /** Returns the {@code host:port} of every registered broker in the cluster, by broker ID. */
+  Map<Integer, String> brokers();
+
+  /** Returns the IDs of the brokers that the controller regards as available. */
+  List<Integer> unfenced();
+
+  /** Returns the broker ID of the active controller, or -1 if it is unknown. */
+  int controllerId();
+}

@@ -1,6 +1,8 @@
 package io.tidemark.serialization;
 
+import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
@@ -62,9 +64,10 @@ public interface Deserializer<T> {
    * @param type the class of all objects that are read, or a common superclass. A writer can choose
    *     among its subclasses, so avoid {@code Object}
    */
-  static <T> Deserializer<T> ofSystem(ActorSystem<?> system, Class<T> type) {
-    ActorSystemCodec bytes = new ActorSystemCodec(system);
-    ExpectedClassCheck expected = new ExpectedClassCheck(system, type);
+  static <T> Deserializer<T> ofSystem(ClassicActorSystemProvider system, Class<T> type) {
+    ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
+    ActorSystemCodec bytes = new ActorSystemCodec(typed);
+    ExpectedClassCheck expected = new ExpectedClassCheck(typed, type);
     return (topic, data) -> type.cast(bytes.read(data, expected));
   }
 }

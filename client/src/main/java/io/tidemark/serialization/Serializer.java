@@ -1,6 +1,8 @@
 package io.tidemark.serialization;
 
+import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import io.tidemark.serialization.internal.ActorSystemCodec;
@@ -63,8 +65,9 @@ public interface Serializer<T> {
    * Uses the serializer from the actor system's {@code akka.actor.serialization-bindings}. Its ID
    * and manifest precede the bytes, so that {@link Deserializer#ofSystem} can read them.
    */
-  static <T> Serializer<T> ofSystem(ActorSystem<?> system) {
-    ActorSystemCodec bytes = new ActorSystemCodec(system);
+  static <T> Serializer<T> ofSystem(ClassicActorSystemProvider system) {
+    ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
+    ActorSystemCodec bytes = new ActorSystemCodec(typed);
     return (topic, data) -> bytes.of(data);
   }
 }

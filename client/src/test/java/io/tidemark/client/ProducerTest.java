@@ -110,8 +110,8 @@ class ProducerTest {
     RecordMetadata second =
         get(producer.send(record.withHeader("trace", StandardCharsets.UTF_8.encode("abc"))));
 
-    assertEquals(new RecordMetadata("orders", 0, 0), first);
-    assertEquals(new RecordMetadata("orders", 0, 1), second);
+    assertEquals(new Results.Written("orders", 0, 0), first);
+    assertEquals(new Results.Written("orders", 0, 1), second);
     Record written = broker.written().get(1);
     assertEquals(17, written.timestamp());
     assertEquals(StandardCharsets.UTF_8.encode("customer"), written.key());
@@ -259,7 +259,7 @@ class ProducerTest {
 
     assertEquals(IntStream.range(0, 100).boxed().toList(), passedThrough(results));
     for (int i = 0; i < 100; i++) {
-      assertEquals(new RecordMetadata("orders", 0, i), results.get(i).metadata());
+      assertEquals(new Results.Written("orders", 0, i), results.get(i).metadata());
     }
   }
 

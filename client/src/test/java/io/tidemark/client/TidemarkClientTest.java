@@ -135,7 +135,7 @@ class TidemarkClientTest {
       assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, failure.error());
       assertMessageContains(failure, "missing-0", "PT0.3S", "create it");
     }
-    reader.close();
+    reader.stop();
   }
 
   @Test
@@ -144,7 +144,7 @@ class TidemarkClientTest {
 
     assertMessageContains(failureOf(ReadException.class, reader.fetch(3)), "broker 9", "[1]");
     assertEquals(8, get(reader.latest()));
-    reader.close();
+    reader.stop();
   }
 
   @Test
@@ -174,7 +174,7 @@ class TidemarkClientTest {
       assertMessageContains(
           failureOf(IllegalArgumentException.class, reader.firstSince(time)), time.toString());
     }
-    reader.close();
+    reader.stop();
   }
 
   @Test
@@ -290,7 +290,7 @@ class TidemarkClientTest {
 
     assertEquals(3, get(earliest));
     assertEquals(8, get(latest));
-    reader.close();
+    reader.stop();
   }
 
   @Test
@@ -301,7 +301,7 @@ class TidemarkClientTest {
                 new TopicPartition("missing", 0), null, "", IsolationLevel.READ_UNCOMMITTED));
     CompletionStage<Long> before = reader.latest();
 
-    reader.close();
+    reader.stop();
 
     assertMessageContains(failureOf(IllegalStateException.class, before), "missing-0");
     assertMessageContains(failureOf(IllegalStateException.class, reader.earliest()), "closed");

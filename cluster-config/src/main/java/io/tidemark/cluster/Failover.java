@@ -1,24 +1,40 @@
 package io.tidemark.cluster;
 
+import akka.annotation.DoNotInherit;
 import java.time.Duration;
 import java.time.Instant;
 
 /**
- * The controller quorum has fenced a node, and other nodes have taken over its entities.
- *
- * @param at when the node was removed from the Akka cluster
- * @param brokerId the fenced node
- * @param address its {@code host:port}
- * @param silent true if its session timed out or another node could not reach it, false if its
- *     process ended
- * @param controllerId the active controller when this node read the decision; -1 if not known
- * @param downtime from the failure until other nodes may start the entities. Their start is not
- *     included. For a silent node, the failure is its last contact with the quorum
+ * Describes one failover, in which the controller quorum fenced a node so that other nodes could
+ * take over its sharded entities.
  */
-public record Failover(
-    Instant at,
-    int brokerId,
-    String address,
-    boolean silent,
-    int controllerId,
-    Duration downtime) {}
+@DoNotInherit
+public interface Failover {
+  /** Returns when the node was removed from the Akka cluster. */
+  Instant at();
+
+  /** Returns the broker ID of the fenced node. */
+  int brokerId();
+
+  /** Returns the {@code host:port} of the fenced node. */
+  String address();
+
+  /**
+   * Returns true if the node's session timed out or another node could not reach it, and false if
+   * its process exited.
+   */
+  boolean silent();
+
+  /**
+   * Returns the broker ID of the controller that was active when this node learned of the failover,
+   * or -1 if it is unknown.
+   */
+  int controllerId();
+
+  /**
+   * Returns the time from the failure until other nodes were allowed to start the entities, which
+   * does not include their recovery. For a silent node, it is measured from the last contact with
+   * the quorum.
+   */
+  Duration downtime();
+}

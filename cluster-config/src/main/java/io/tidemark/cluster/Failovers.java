@@ -2,6 +2,7 @@ package io.tidemark.cluster;
 
 import io.tidemark.cluster.internal.FailoverHistory;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 
 /**
@@ -18,9 +19,9 @@ public final class Failovers {
   /** The last 100, the newest first. */
   public List<Failover> recent() {
     return log.recent().stream()
-        .map(
+        .<Failover>map(
             it ->
-                new Failover(
+                new Completed(
                     it.at(),
                     it.brokerId(),
                     it.address(),
@@ -39,4 +40,8 @@ public final class Failovers {
   public Duration totalDowntime() {
     return log.totalDowntime();
   }
+
+  private record Completed(
+      Instant at, int brokerId, String address, boolean silent, int controllerId, Duration downtime)
+      implements Failover {}
 }

@@ -1,15 +1,18 @@
 package io.tidemark.cluster;
 
 import akka.Done;
+import akka.actor.ClassicActorSystemProvider;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
+import akka.actor.typed.javadsl.Adapter;
 import com.typesafe.config.Config;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.cluster.internal.node.NodeFailed;
+import io.tidemark.common.NodeFailure;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.util.concurrent.CompletableFuture;
@@ -57,14 +60,15 @@ public final class Tidemark implements Extension {
    * The shutdown begins first, so that a callback cannot replace its exit code. It then waits for
    * the callbacks, so that the application learns the reason.
    */
-  private void end(String reason) {
-    LOG.error("Node {} has failed, and terminates its actor system. {}", brokerId(), reason);
+  private void end(NodeFailure failure) {
+    LOG.error(
+        "Node {} has failed, and terminates its actor system. {}", brokerId(), failure.message());
     CompletableFuture<Done> reported = new CompletableFuture<>();
     CoordinatedShutdown shutdown = CoordinatedShutdown.get(system());
     shutdown.addTask(
         CoordinatedShutdown.PhaseBeforeServiceUnbind(), "tidemark-report", () -> reported);
     shutdown.runAll(new NodeFailed());
-    node.reportFailure(reason);
+    node.reportFailure(failure);
     reported.complete(Done.getInstance());
     system().terminate();
   }
@@ -78,8 +82,8 @@ public final class Tidemark implements Extension {
    * @throws io.tidemark.common.StorageException when the directory cannot be used, for example
    *     because this version does not support its feature level
    */
-  public static Tidemark get(ActorSystem<?> system) {
-    return Id.INSTANCE.apply(system);
+  public static Tidemark get(ClassicActorSystemProvider system) {
+    return Id.INSTANCE.apply(Adapter.toTyped(system.classicSystem()));
   }
 
   /**
@@ -133,11 +137,6 @@ public final class Tidemark implements Extension {
     return node.isController();
   }
 
-  /** Whether that {@code host:port} is the active controller's, as far as this node knows. */
-  public boolean isController(String hostAndPort) {
-    return node.isController(hostAndPort);
-  }
-
   /** Which nodes were fenced, and how long their entities were away. */
   public Failovers failovers() {
     return failovers;
@@ -165,8 +164,8 @@ public final class Tidemark implements Extension {
    * or this version does not support the cluster's feature level. The node then terminates its
    * actor system by itself.
    */
-  public CompletionStage<String> refused() {
-    return ApplicationDispatcher.pool(system()).deliver(node.refused());
+  public CompletionStage<NodeFailure> whenFailed() {
+    return ApplicationDispatcher.pool(system()).deliver(node.whenFailed());
   }
 
   /**
@@ -178,5 +177,10 @@ public final class Tidemark implements Extension {
    */
   public void joinCluster(Runnable restartNode) {
     node.joinCluster(restartNode);
+  }
+
+  public CompletionStage<Done> stop() {
+    system().terminate();
+    return system().getWhenTerminated();
   }
 }

@@ -20,10 +20,10 @@ final class EmbeddingSnippets {
     Tidemark.checkSettings(config);
     ActorSystem<Void> system = ActorSystem.create(guardian, "shop", config);
     Tidemark node = Tidemark.get(system);
-    node.refused()
+    node.whenFailed()
         .thenAccept(
-            reason -> {
-              log.error("this node cannot go on: {}", reason);
+            failure -> {
+              log.error("this node cannot go on: {}", failure.message());
               system.terminate();
             });
     TidemarkClient tidemark = node.client();

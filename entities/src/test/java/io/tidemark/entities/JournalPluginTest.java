@@ -193,7 +193,7 @@ class JournalPluginTest {
           .stream()
           .reduce(0L, Long::sum);
     } finally {
-      reader.close();
+      reader.stop();
     }
   }
 

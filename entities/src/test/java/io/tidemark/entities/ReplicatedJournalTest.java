@@ -118,7 +118,7 @@ class ReplicatedJournalTest {
                   .filter(it -> it.value() != null)
                   .noneMatch(it -> UTF_8.decode(it.value()).toString().contains("secret"));
             });
-    reader.close();
+    reader.stop();
     assertEquals(List.of("new"), Notebook.of("purged").recovered());
   }
 

@@ -2,9 +2,7 @@ package io.tidemark.common;
 
 import java.util.Comparator;
 import java.util.Objects;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One access rule, as Kafka's {@code AclBinding} (KIP-11, KIP-290).
@@ -34,8 +32,6 @@ public record Acl(
   /** So many rules fit into one message, even with the longest names. */
   public static final int MAX_PER_MESSAGE = 100;
 
-  private static final int MAX_NAME_LENGTH = 255;
-  private static final Pattern HOST = Pattern.compile("\\*|[0-9a-f.:]{3,39}");
   private static final Comparator<Acl> ORDER =
       Comparator.comparing(Acl::principal)
           .thenComparing(Acl::resource)
@@ -113,22 +109,6 @@ public record Acl(
     return patternType == PatternType.PREFIXED
         ? resourceName.startsWith(name)
         : name.equals(ANY) || name.equals(resourceName);
-  }
-
-  /** Describes why the rule is invalid; null for a valid one. */
-  public @Nullable String problem() {
-    if (name.isEmpty() || Math.max(name.length(), principal.length()) > MAX_NAME_LENGTH) {
-      return "the name and the principal of an ACL must have 1 to %s characters"
-          .formatted(MAX_NAME_LENGTH);
-    } else if (!principal.startsWith(USER) || principal.equals(USER)) {
-      return "invalid principal '%s'; allowed: 'User:' and a name, or 'User:*'"
-          .formatted(principal);
-    } else if (!HOST.matcher(host).matches()) {
-      return "invalid host '%.100s'; allowed: an IP address, or '*'".formatted(host);
-    } else if (resource == Resource.CLUSTER && !covers(CLUSTER)) {
-      return "invalid name '%s' for the cluster; allowed: '%s'".formatted(name, CLUSTER);
-    }
-    return null;
   }
 
   @Override

@@ -17,6 +17,8 @@ final class Table[K, V] private (val asJava: client.Table[K, V]) extends AutoClo
   /** A deleted key has no value. */
   def changes(): Source[(K, Option[V]), NotUsed] = asJava.changes().asScala.map(it => (it.key, Option(it.value)))
 
+  def stop(): Future[Done] = asJava.stop().future
+
   override def close(): Unit = asJava.close()
 }
 

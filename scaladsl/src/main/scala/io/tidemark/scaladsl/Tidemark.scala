@@ -17,8 +17,11 @@ final class Tidemark private (val asJava: io.tidemark.cluster.Tidemark) {
   def isReady: Boolean = asJava.isReady
   def whenReady: Future[Done] = asJava.whenReady.future
 
-  /** Completes with the reason when the node's directory belongs to another cluster. */
-  def refused: Future[String] = asJava.refused.future
+  /** Completes with the reason when the node cannot continue. */
+  def whenFailed: Future[io.tidemark.common.NodeFailure] = asJava.whenFailed.future
+
+  /** Shuts the node down by terminating its actor system. */
+  def stop(): Future[Done] = asJava.stop().future
 
   /** Joins the controller's Akka cluster. `restartNode` runs if this node is in another one. */
   def joinCluster(restartNode: () => Unit): Unit = asJava.joinCluster(() => restartNode())
@@ -27,7 +30,7 @@ final class Tidemark private (val asJava: io.tidemark.cluster.Tidemark) {
 object Tidemark {
 
   /** Starts the node at the first call. The system may be typed or classic. */
-  def apply(system: ClassicActorSystemProvider): Tidemark = new Tidemark(io.tidemark.cluster.Tidemark.get(typed(system)))
+  def apply(system: ClassicActorSystemProvider): Tidemark = new Tidemark(io.tidemark.cluster.Tidemark.get(system))
 
   /** Throws an `IllegalArgumentException` that names a wrong setting. Call it before the actor system starts. */
   def checkSettings(config: Config): Unit = io.tidemark.cluster.Tidemark.checkSettings(config)
@@ -41,6 +44,9 @@ final class TidemarkClient private (val asJava: io.tidemark.client.TidemarkClien
   def ensureTopic(topic: NewTopic): Future[UUID] = asJava.ensureTopic(topic).future
   def describeTopic(topic: String): Future[TopicDescription] = asJava.describeTopic(topic).future
   def describeCluster(): Future[ClusterDescription] = asJava.describeCluster.future
+
+  /** Stops the client's consumers and producers, and closes its connections. Fails for the client of a node. */
+  def stop(): Future[Done] = asJava.stop().future
 }
 
 object TidemarkClient {
@@ -50,5 +56,5 @@ object TidemarkClient {
 
   /** A client outside of the cluster. `bootstrap` has `host:port` of some client ports. */
   def connect(system: ClassicActorSystemProvider, bootstrap: Iterable[String]): TidemarkClient =
-    apply(io.tidemark.client.TidemarkClient.connect(typed(system), bootstrap.toList.asJava))
+    apply(io.tidemark.client.TidemarkClient.connect(system, bootstrap.toList.asJava))
 }

@@ -2,7 +2,7 @@ package io.tidemark.scaladsl
 
 import akka.Done
 import io.tidemark.client.{BrokerDescription, CompactionResult, GroupDescription}
-import io.tidemark.common.{Acl, GroupState, QuorumDescription}
+import io.tidemark.common.{Acl, GroupState, QuorumInfo}
 import io.tidemark.scaladsl.internal.Conversions._
 import java.util.UUID
 import scala.concurrent.Future
@@ -35,7 +35,7 @@ final class TidemarkAdmin private[scaladsl] (val asJava: io.tidemark.client.Tide
   def deleteGroup(groupId: String): Future[Done] = asJava.deleteGroup(groupId).future
 
   def describeBrokers(): Future[Seq[BrokerDescription]] = asJava.describeBrokers.futureOf(_.asScala.toList)
-  def describeQuorum(): Future[QuorumDescription] = asJava.describeQuorum.future
+  def describeQuorum(): Future[QuorumInfo] = asJava.describeQuorum.future
   def drainBroker(brokerId: Int): Future[Done] = asJava.drainBroker(brokerId).future
   def activateBroker(brokerId: Int): Future[Done] = asJava.activateBroker(brokerId).future
 

@@ -44,7 +44,7 @@ package object scaladsl {
     /** For case classes and sealed traits, with options and collections in them. */
     def json[T: ClassTag]: Serializer[T] = serialization.Serializer.json(plainClass[T])
     def ofSystem[T](system: ClassicActorSystemProvider): Serializer[T] =
-      serialization.Serializer.ofSystem[T](typed(system))
+      serialization.Serializer.ofSystem[T](system)
   }
 
   type Deserializer[T] = serialization.Deserializer[T]
@@ -53,7 +53,7 @@ package object scaladsl {
     def bytes: Deserializer[Array[Byte]] = serialization.Deserializer.bytes()
     def json[T: ClassTag]: Deserializer[T] = serialization.Deserializer.json(plainClass[T])
     def ofSystem[T](system: ClassicActorSystemProvider)(implicit tag: ClassTag[T]): Deserializer[T] =
-      serialization.Deserializer.ofSystem(typed(system), tag.runtimeClass.asInstanceOf[Class[T]])
+      serialization.Deserializer.ofSystem(system, tag.runtimeClass.asInstanceOf[Class[T]])
   }
 
   type ProducerSettings[K, V] = client.ProducerSettings[K, V]

@@ -2,7 +2,6 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.archive.ArchiveTask;
@@ -19,6 +18,7 @@ import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.CompactRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;

@@ -3,7 +3,6 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.Backup;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.catalog.BackupCatalog;
@@ -14,6 +13,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.model.SimulatedBatch;
 import io.tidemark.simulation.plan.SimulationFeature;

@@ -3,7 +3,6 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.client.internal.core.producer.SimProducer;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.log.CleanedRange;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.CleanerSizes;
@@ -12,6 +11,7 @@ import io.tidemark.internal.log.producer.LogTransactions;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.CompactRequest;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;

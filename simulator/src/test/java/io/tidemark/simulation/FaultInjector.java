@@ -2,9 +2,9 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitionReassignment;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.simulation.engine.SeededRandom;
 import io.tidemark.simulation.engine.VirtualTimeScheduler;

@@ -4,7 +4,6 @@ import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
@@ -14,6 +13,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;

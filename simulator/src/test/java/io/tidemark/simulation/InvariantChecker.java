@@ -1,10 +1,10 @@
 package io.tidemark.simulation;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.simulation.engine.InvariantViolation;
 import java.util.LinkedHashMap;

@@ -1,10 +1,10 @@
 package io.tidemark.simulation;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.simulation.engine.VirtualTimeScheduler;
 import io.tidemark.simulation.model.SimulatedBatch;
 import java.util.List;

@@ -2,7 +2,6 @@ package io.tidemark.simulation;
 
 import io.tidemark.cluster.internal.journal.JournalPartitions;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.entities.internal.lease.EndedSessions;
 import io.tidemark.entities.internal.lease.FailoverCore;
 import io.tidemark.entities.internal.lease.KeepMajorityFallback;
@@ -29,6 +28,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;

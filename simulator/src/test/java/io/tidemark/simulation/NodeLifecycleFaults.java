@@ -2,7 +2,6 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.placement.ReassignmentPlanner;
 import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
 import io.tidemark.internal.log.LogEvent;
@@ -16,6 +15,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.simulation.engine.SeededRandom;
 import io.tidemark.simulation.engine.VirtualTimeScheduler;
 import io.tidemark.simulation.model.SimulatedBatch;

@@ -1,11 +1,11 @@
 package io.tidemark.simulation;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.ReplicaCore;
 import io.tidemark.internal.replica.leader.SimReplica;
 import io.tidemark.simulation.engine.InvariantViolation;

@@ -2,12 +2,12 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
 import io.tidemark.internal.protocol.controller.ControllerRequest.IsrMember;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.simulation.engine.SeededRandom;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import io.tidemark.simulation.plan.SimulationFeature;

@@ -3,8 +3,8 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.simulation.engine.SeededRandom;
 

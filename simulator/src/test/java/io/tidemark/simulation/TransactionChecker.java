@@ -2,7 +2,6 @@ package io.tidemark.simulation;
 
 import io.tidemark.client.internal.core.producer.TransactionEffect;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.AbortedTransactionIndex;
 import io.tidemark.internal.protocol.PartitionId;
@@ -11,6 +10,7 @@ import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.AbortedTransactionFilter;
 import io.tidemark.internal.protocol.replica.CoordinatorRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;

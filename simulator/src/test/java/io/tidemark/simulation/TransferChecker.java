@@ -2,9 +2,9 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.machine.internal.core.MachinesStatus;
 import io.tidemark.machine.internal.core.lists.ListPage;
 import io.tidemark.machine.internal.core.messaging.SimMachines.Work;

@@ -153,7 +153,7 @@ class TieredTopicTest {
           .runForeach(it -> check(next, it.partition(), it.offset(), it.value()), cluster.system())
           .toCompletableFuture()
           .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-      reader.close();
+      reader.stop();
       assertEquals(RECORDS_EACH, next.get(i));
     }
   }

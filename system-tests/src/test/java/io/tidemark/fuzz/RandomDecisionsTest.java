@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.QuorumDescription;
 import io.tidemark.internal.broker.CoordinatorKinds;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.controller.ControllerCore;
@@ -24,6 +23,7 @@ import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ClockReading;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;

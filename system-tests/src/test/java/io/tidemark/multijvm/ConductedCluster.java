@@ -12,7 +12,7 @@ import io.tidemark.client.ReplicaDescription;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import io.tidemark.internal.cli.Main;
 import io.tidemark.processes.ForkedJava;
 import java.io.IOException;
@@ -116,7 +116,7 @@ final class ConductedCluster implements AutoCloseable {
       Files.writeString(own.resolve(PID), String.valueOf(ProcessHandle.current().pid()));
       Tidemark.get(system).joinCluster(system::terminate);
     }
-    awaitTopic(null, topic -> topic.unfenced().size() == IDS.size());
+    awaitFound(() -> await(client.describeCluster()), it -> it.unfenced().size() == IDS.size());
     jvm.meet("all nodes are up");
   }
 
@@ -166,12 +166,11 @@ final class ConductedCluster implements AutoCloseable {
     return awaitTopic(
         topic,
         found ->
-            found.topicId() != null
-                && found.partitions().stream()
-                    .allMatch(
-                        it ->
-                            it.leader() != PartitionState.NO_LEADER
-                                && it.isr().size() == it.replicas().size()));
+            found.partitions().stream()
+                .allMatch(
+                    it ->
+                        it.leader() != PartitionDescription.NO_LEADER
+                            && it.isr().size() == it.replicas().size()));
   }
 
   /** As one of the nodes knows it. */

@@ -4,7 +4,7 @@ import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.TopicDescription;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -78,7 +78,7 @@ class ControllerExit {
               cluster
                   .clientAt(left)
                   .createTopic(AFTER, 1, left.size(), Map.of("min-insync-replicas", "2")));
-          PartitionState created = cluster.awaitWhole(AFTER).partitions().get(0);
+          PartitionDescription created = cluster.awaitWhole(AFTER).partitions().get(0);
           Ledger.Writer writer = addWriter(AFTER, 0);
           await(writer.write(300));
 

@@ -13,7 +13,7 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -161,7 +161,7 @@ class CutOffLeader {
     majority = ledger.writer("majority with " + old + " cut off", atOthers);
   }
 
-  private PartitionState awaitNewLeader() {
+  private PartitionDescription awaitNewLeader() {
     return cluster
         .awaitTopic(atOthers, TOPIC, it -> others.contains(it.partitions().get(0).leader()))
         .partitions()

@@ -4,7 +4,7 @@ import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
@@ -59,7 +59,7 @@ class LeaderExit {
           cluster.exit(leader);
           await(during);
           await(writer.write(1_000));
-          PartitionState now =
+          PartitionDescription now =
               cluster
                   .awaitTopic(TOPIC, topic -> topic.partitions().get(0).isr().size() == 2)
                   .partitions()

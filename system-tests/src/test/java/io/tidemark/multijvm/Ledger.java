@@ -125,7 +125,7 @@ final class Ledger {
                 .source(0)
                 .takeWhile(record -> record.offset() < end - 1, true)
                 .runWith(Sink.seq(), cluster.system().classicSystem()));
-    reader.close();
+    reader.stop();
     return records;
   }
 

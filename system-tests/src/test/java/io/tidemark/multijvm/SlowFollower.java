@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.ReplicaDescription;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -90,7 +90,7 @@ class SlowFollower {
         "the follower has caught up",
         () -> {
           cluster.resume(slow);
-          PartitionState whole = cluster.awaitWhole(TOPIC).partitions().get(0);
+          PartitionDescription whole = cluster.awaitWhole(TOPIC).partitions().get(0);
           assertTrue(whole.isr().contains(slow));
           ReplicaDescription caughtUp =
               cluster.awaitReplica(topic, slow, it -> it.endOffset() == 900);

@@ -8,7 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.GroupDescription;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import io.tidemark.internal.cli.Main;
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.internal.cli.local.BlockingRequests;
@@ -173,11 +173,12 @@ public final class ForkedCluster implements Brokers {
   }
 
   public void awaitThat(String what, BooleanSupplier condition) throws Exception {
-    running.awaitTopic(what, null, any -> condition.getAsBoolean());
+    running.awaitCluster(what, any -> condition.getAsBoolean());
   }
 
   /** Chooses a node from the topic's partitions, again until that node is in service. */
-  public int awaitNode(String topic, ToIntFunction<List<PartitionState>> choice) throws Exception {
+  public int awaitNode(String topic, ToIntFunction<List<PartitionDescription>> choice)
+      throws Exception {
     TopicDescription found =
         running.awaitTopic(
             "a leader",
@@ -207,7 +208,7 @@ public final class ForkedCluster implements Brokers {
    * @return the node
    */
   public int killLeader(String topic, int partition) throws Exception {
-    List<PartitionState> partitions = awaitInSync(topic).partitions();
+    List<PartitionDescription> partitions = awaitInSync(topic).partitions();
     int leader = partitions.get(Math.floorMod(partition, partitions.size())).leader();
     nodes.kill(leader);
     return leader;

@@ -7,7 +7,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import io.tidemark.internal.cli.local.BlockingRequests;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.internal.faults.NodeFaults;
@@ -263,6 +263,6 @@ class SickDiskTest {
   }
 
   private static int epochs(TopicDescription topic) {
-    return topic.partitions().stream().mapToInt(PartitionState::partitionEpoch).sum();
+    return topic.partitions().stream().mapToInt(PartitionDescription::partitionEpoch).sum();
   }
 }

@@ -6,7 +6,7 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.KeyValueSerialization;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.serialization.Deserializer;
@@ -214,8 +214,8 @@ public abstract class TestCluster
                             it.value())),
                 system()));
       } finally {
-        ends.close();
-        reader.close();
+        ends.stop();
+        reader.stop();
       }
     }
     return all;
@@ -231,8 +231,8 @@ public abstract class TestCluster
                     .allMatch(it -> hasLeader(it) && it.isr().size() == it.replicas().size()));
   }
 
-  private static boolean hasLeader(PartitionState partition) {
-    return partition.leader() != PartitionState.NO_LEADER;
+  private static boolean hasLeader(PartitionDescription partition) {
+    return partition.leader() != PartitionDescription.NO_LEADER;
   }
 
   /**
@@ -269,7 +269,7 @@ public abstract class TestCluster
     return await(
             topic,
             found -> {
-              PartitionState state = found.partitions().get(partition);
+              PartitionDescription state = found.partitions().get(partition);
               return hasLeader(state) && state.leader() != than;
             })
         .partitions()

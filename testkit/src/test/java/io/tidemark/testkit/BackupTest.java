@@ -20,7 +20,7 @@ import io.tidemark.cluster.internal.journal.store.EventStore;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.Acl;
 import io.tidemark.common.Backup;
-import io.tidemark.common.BackupCheck;
+import io.tidemark.common.BackupCheckResult;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
@@ -247,13 +247,13 @@ class BackupTest {
     flipped[30] ^= 1;
 
     Files.write(object, flipped);
-    BackupCheck damaged = await(backups.verify("", progress -> {}));
+    BackupCheckResult damaged = await(backups.verify("", progress -> {}));
     await(backups.take(progress -> {}));
-    BackupCheck whole = await(backups.verify("", progress -> {}));
+    BackupCheckResult whole = await(backups.verify("", progress -> {}));
     for (Path each : objectsOf(store, ordersId)) {
       Files.deleteIfExists(each);
     }
-    BackupCheck missing = await(backups.verify("", progress -> {}));
+    BackupCheckResult missing = await(backups.verify("", progress -> {}));
     await(backups.take(progress -> {}));
 
     assertTrue(

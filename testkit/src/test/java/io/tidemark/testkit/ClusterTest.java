@@ -11,7 +11,7 @@ import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
@@ -37,7 +37,7 @@ class ClusterTest {
   @BeforeEach
   void restartStoppedNodes() {
     LocalCluster.IDS.forEach(cluster::start);
-    cluster.awaitTopic(null, described -> described.unfenced().size() == LocalCluster.IDS.size());
+    cluster.awaitCluster(described -> described.unfenced().size() == LocalCluster.IDS.size());
   }
 
   @AfterAll
@@ -65,7 +65,7 @@ class ClusterTest {
 
     cluster.stop(stopped);
 
-    for (PartitionState partition : await(atTheEnd).partitions()) {
+    for (PartitionDescription partition : await(atTheEnd).partitions()) {
       assertTrue(LocalCluster.hasLeader(partition), partition::toString);
       assertNotEquals(stopped, partition.leader(), partition::toString);
       assertFalse(partition.isr().contains(stopped), partition::toString);

@@ -26,7 +26,7 @@ import io.tidemark.client.Subscription;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TopicException;
 import io.tidemark.client.TopicPartition;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.serialization.Deserializer;
@@ -224,14 +224,14 @@ class ConsumerGroupClusterTest {
   }
 
   private int coordinator() {
-    List<PartitionState> partitions = cluster.awaitWhole(TopicName.GROUPS).partitions();
+    List<PartitionDescription> partitions = cluster.awaitWhole(TopicName.GROUPS).partitions();
     return partitions.get(GroupRequestRules.partitionOf(group, partitions.size())).leader();
   }
 
   @Test
   @Tag("long")
   void groups_that_are_created_while_the_groups_log_is_rewritten_keep_their_offsets() {
-    List<PartitionState> partitions = cluster.awaitWhole(TopicName.GROUPS).partitions();
+    List<PartitionDescription> partitions = cluster.awaitWhole(TopicName.GROUPS).partitions();
     int partition = GroupRequestRules.partitionOf(group, partitions.size());
     List<String> created =
         IntStream.iterate(0, i -> i + 1)

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.client.ReplicaDescription;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ class DamagedLogTest {
       while (!partition(client, "bad").offline().contains(1)) {
         InProcessNodes.await(toGood.write(1));
       }
-      assertEquals(PartitionState.NO_LEADER, partition(client, "bad").leader());
+      assertEquals(PartitionDescription.NO_LEADER, partition(client, "bad").leader());
       assertEquals(1, partition(client, "good").leader());
       ReplicaDescription damaged = InProcessNodes.await(client.admin().describeReplica(bad, 0, 1));
       assertTrue(damaged.failure().contains(".seg"), damaged.failure());
@@ -49,7 +49,7 @@ class DamagedLogTest {
     }
   }
 
-  private static PartitionState partition(TidemarkClient client, String topic) {
+  private static PartitionDescription partition(TidemarkClient client, String topic) {
     return InProcessNodes.await(client.describeTopic(topic)).partitions().get(0);
   }
 }

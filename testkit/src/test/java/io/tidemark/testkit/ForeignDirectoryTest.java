@@ -7,7 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.node.Node;
-import io.tidemark.common.QuorumDescription;
+import io.tidemark.common.NodeFailure;
+import io.tidemark.common.QuorumInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +26,7 @@ class ForeignDirectoryTest {
   @TempDir private Path old;
   @TempDir private Path live;
 
-  private static QuorumDescription quorumOf(LocalCluster cluster) {
+  private static QuorumInfo quorumOf(LocalCluster cluster) {
     return await(cluster.client().admin().describeQuorum());
   }
 
@@ -33,7 +34,7 @@ class ForeignDirectoryTest {
   private int runOldCluster() {
     try (LocalCluster cluster = new LocalCluster(old)) {
       cluster.createTopic("orders", 1);
-      QuorumDescription quorum = quorumOf(cluster);
+      QuorumInfo quorum = quorumOf(cluster);
       while (quorum.leaderEpoch() < HIGH_EPOCH) {
         cluster.stop(quorum.leaderId());
         cluster.start(quorum.leaderId());
@@ -53,7 +54,7 @@ class ForeignDirectoryTest {
       replaceDirectory(cluster, id);
       int epoch = quorumOf(cluster).leaderEpoch();
 
-      String reason = await(Tidemark.get(cluster.start(id)).refused());
+      String reason = await(Tidemark.get(cluster.start(id)).whenFailed()).message();
 
       assertTrue(reason.contains("belongs to cluster"), reason);
       assertEquals(epoch, quorumOf(cluster).leaderEpoch());
@@ -75,7 +76,7 @@ class ForeignDirectoryTest {
         cluster.start(id);
       }
       cluster.newClient();
-      cluster.awaitTopic(null, it -> it.unfenced().size() == LocalCluster.IDS.size());
+      cluster.awaitCluster(it -> it.unfenced().size() == LocalCluster.IDS.size());
       cluster.createTopic("payments", 1);
       // The follower will fetch from the address of its former leader.
       for (int leader; (leader = quorumOf(cluster).leaderId()) != formerLeader; ) {
@@ -87,7 +88,7 @@ class ForeignDirectoryTest {
       replaceDirectory(cluster, id);
 
       Tidemark foreign = Tidemark.get(cluster.start(id));
-      await(foreign.refused());
+      assertEquals(NodeFailure.Reason.DIRECTORY_REJECTED, await(foreign.whenFailed()).reason());
 
       assertEquals(List.of(), quorumOf(cluster).observers());
       assertFalse(

@@ -6,9 +6,10 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import io.tidemark.internal.wire.BrokerActorLookup;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import io.tidemark.testkit.internal.nodes.TestNodeSettings;
@@ -50,7 +51,7 @@ public final class LocalCluster implements AutoCloseable {
    */
   public LocalCluster(Path dir, Map<String, ?> settings) {
     this(dir, settings, IDS);
-    awaitTopic(null, topic -> topic.unfenced().size() == IDS.size());
+    awaitCluster(topic -> topic.unfenced().size() == IDS.size());
   }
 
   /** The caller starts the nodes. */
@@ -191,12 +192,16 @@ public final class LocalCluster implements AutoCloseable {
                         partition -> hasLeader(partition) && partition.isr().size() == IDS.size()));
   }
 
-  static boolean hasLeader(PartitionState partition) {
-    return partition.leader() != PartitionState.NO_LEADER;
+  static boolean hasLeader(PartitionDescription partition) {
+    return partition.leader() != PartitionDescription.NO_LEADER;
   }
 
   public TopicDescription awaitTopic(String topic, Predicate<TopicDescription> condition) {
     return polling().until(() -> await(client.describeTopic(topic)), condition);
+  }
+
+  public ClusterDescription awaitCluster(Predicate<ClusterDescription> condition) {
+    return polling().until(() -> await(client.describeCluster()), condition);
   }
 
   public void awaitAssert(Runnable assertion) {

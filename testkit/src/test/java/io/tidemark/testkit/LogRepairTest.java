@@ -137,7 +137,7 @@ class LogRepairTest {
     List<Long> offsets = new ArrayList<>();
     InProcessNodes.await(
         copy.source(0, 5).runForeach(it -> offsets.add(it.offset()), TIDEMARK.system()));
-    copy.close();
+    copy.stop();
     assertTrue(offsets.containsAll(List.of(2L, 3L, 4L)), offsets::toString);
     awaitPrices();
   }

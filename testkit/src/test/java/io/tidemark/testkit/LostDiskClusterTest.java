@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.actor.testkit.typed.javadsl.LoggingTestKit;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ class LostDiskClusterTest {
                 return cluster.awaitWhole("orders");
               });
       cluster.awaitWhole("c");
-      PartitionState alone =
+      PartitionDescription alone =
           only(cluster.awaitTopic("alone", it -> hasLeader(only(it)) && !only(it).recovering()));
       assertEquals(wiped, alone.leader());
       assertEquals(List.of(wiped), alone.isr());
@@ -101,7 +101,7 @@ class LostDiskClusterTest {
         topic, it -> only(it).replicas().equals(List.of(node)) && only(it).leader() == node);
   }
 
-  private static PartitionState only(TopicDescription topic) {
+  private static PartitionDescription only(TopicDescription topic) {
     return topic.partitions().get(0);
   }
 }

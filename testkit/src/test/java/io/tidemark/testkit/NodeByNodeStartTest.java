@@ -35,7 +35,7 @@ class NodeByNodeStartTest {
         if (id > 1) {
           cluster.start(id);
         }
-        cluster.awaitTopic(null, it -> it.unfenced().size() == id);
+        cluster.awaitCluster(it -> it.unfenced().size() == id);
       }
       cluster.awaitAssert(() -> assertEquals(LocalCluster.IDS, votersKnownTo(3)));
       NumberedRecords records = cluster.createTopic("orders", 1);

@@ -79,7 +79,7 @@ public final class NumberedRecords {
     long end = await(reader.latest());
     List<ConsumerRecord<ByteBuffer, ByteBuffer>> records =
         await(reader.source(0).take(end).runWith(Sink.seq(), system.classicSystem()));
-    reader.close();
+    reader.stop();
     return records.stream().map(it -> it.value().getInt(it.value().position())).toList();
   }
 

@@ -53,7 +53,7 @@ final class Numbers implements AutoCloseable {
                 .runWith(Sink.seq(), tidemark.system()));
     assertEquals(IntStream.range(0, next).mapToObj(Integer::toString).toList(), found);
     assertEquals(next, InProcessNodes.await(reader.latest()));
-    reader.close();
+    reader.stop();
   }
 
   @Override

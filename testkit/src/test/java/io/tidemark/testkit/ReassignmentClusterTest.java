@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.TopicException;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -55,11 +55,11 @@ class ReassignmentClusterTest {
     return LocalCluster.IDS.stream().filter(id -> !before.contains(id)).findFirst().orElseThrow();
   }
 
-  private static PartitionState only(TopicDescription topic) {
+  private static PartitionDescription only(TopicDescription topic) {
     return topic.partitions().get(0);
   }
 
-  private PartitionState awaitReplicas(int inSync) {
+  private PartitionDescription awaitReplicas(int inSync) {
     return only(
         cluster.awaitTopic(
             topic,

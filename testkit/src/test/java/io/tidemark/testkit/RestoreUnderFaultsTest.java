@@ -242,7 +242,7 @@ class RestoreUnderFaultsTest {
 
   private static long earliest(TidemarkTestKit kit, String topic) {
     PartitionReader reader = await(kit.client().reader(topic, 0));
-    return await(reader.earliest().whenComplete((offset, failure) -> reader.close()));
+    return await(reader.earliest().whenComplete((offset, failure) -> reader.stop()));
   }
 
   @Test

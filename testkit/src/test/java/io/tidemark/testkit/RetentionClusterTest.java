@@ -63,7 +63,7 @@ class RetentionClusterTest {
   private long earliest() {
     PartitionReader reader = await(cluster.client().reader(TOPIC, 0));
     long earliest = await(reader.earliest());
-    reader.close();
+    reader.stop();
     return earliest;
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.testkit;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -14,12 +15,22 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.NewTopic;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerException;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.Table;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.TopicException;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,12 +85,12 @@ class SingleNodeTest {
   void a_request_for_an_invalid_replica_does_not_affect_other_replicas() {
     TIDEMARK.createTopic("well", 1);
     TidemarkClient client = TIDEMARK.client();
-    TopicDescription none = InProcessNodes.await(client.describeTopic("none"));
+    TopicDescription well = InProcessNodes.await(client.describeTopic("well"));
 
     CompletionException refused =
         assertThrows(
             CompletionException.class,
-            () -> InProcessNodes.await(client.admin().describeReplica(none, 0, 1)));
+            () -> InProcessNodes.await(client.admin().describeReplica(well, -1, 1)));
 
     assertInstanceOf(TopicException.class, refused.getCause());
     assertThrows(IllegalArgumentException.class, () -> new PartitionId(null, 0));
@@ -237,5 +248,54 @@ class SingleNodeTest {
       assertEquals(created, InProcessNodes.await(client.ensureTopic(NewTopic.of("orders", 1, 1))));
       assertEquals(List.of(1), InProcessNodes.await(client.describeCluster()).unfenced());
     }
+  }
+
+  @Test
+  void describing_an_unknown_topic_fails() {
+    assertThatThrownBy(() -> InProcessNodes.await(TIDEMARK.client().describeTopic("none")))
+        .cause()
+        .isInstanceOfSatisfying(
+            TopicException.class,
+            it -> assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, it.error()));
+  }
+
+  @Test
+  void a_stopped_client_has_written_its_records_and_rejects_further_work() {
+    TIDEMARK.createTopic("last", 1);
+    var client = TidemarkClient.connect(TIDEMARK.node(1).classicSystem(), TIDEMARK.addresses());
+    var writing = ProducerSettings.create(client, Serializer.string(), Serializer.string());
+    var table =
+        Table.of(
+            ConsumerSettings.create(client, Deserializer.string(), Deserializer.string()), "last");
+    var reader = InProcessNodes.await(client.reader("last", 0));
+    var record = new ProducerRecord<>("last", "key", "value");
+    var sent = Producer.create(writing).send(record);
+
+    InProcessNodes.await(client.stop());
+    InProcessNodes.await(client.stop());
+
+    assertEquals(0, InProcessNodes.await(sent).offset());
+    for (var call :
+        List.of(
+            reader.latest(),
+            table.caughtUp(),
+            client.describeCluster(),
+            client.reader("last", 0))) {
+      assertThatThrownBy(() -> InProcessNodes.await(call))
+          .hasCauseInstanceOf(IllegalStateException.class);
+    }
+    assertThatThrownBy(() -> InProcessNodes.await(Producer.create(writing).send(record)))
+        .hasCauseInstanceOf(ProducerException.class);
+    InProcessNodes.await(table.stop());
+    assertFalse(FatalFailureMonitor.get(TIDEMARK.node(1)).hasFailed());
+  }
+
+  @Test
+  void the_client_of_a_node_cannot_be_stopped() {
+    TidemarkClient client = Tidemark.get(TIDEMARK.node(1).classicSystem()).client();
+
+    assertThatThrownBy(() -> InProcessNodes.await(client.stop()))
+        .hasMessageContaining("Tidemark.stop()");
+    InProcessNodes.await(client.describeCluster());
   }
 }

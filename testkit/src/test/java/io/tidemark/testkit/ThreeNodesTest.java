@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
@@ -107,7 +107,7 @@ class ThreeNodesTest {
   private static String groupCoordinatedByOtherThan(int node) {
     TIDEMARK.awaitInSync(TopicName.GROUPS);
     // Another broker may answer, which does not know the new topic yet.
-    List<PartitionState> partitions =
+    List<PartitionDescription> partitions =
         Awaitility.await()
             .dontCatchUncaughtExceptions()
             .atMost(Duration.ofMinutes(1))

@@ -33,7 +33,7 @@ class VoterClusterTest {
       int controller = await(cluster.client().describeCluster()).controllerId();
 
       await(cluster.client().admin().removeVoter(controller));
-      cluster.awaitTopic(null, it -> it.controllerId() >= 0 && it.controllerId() != controller);
+      cluster.awaitCluster(it -> it.controllerId() >= 0 && it.controllerId() != controller);
       await(records.write(300));
       CompletionException failure =
           assertThrows(
@@ -66,7 +66,7 @@ class VoterClusterTest {
       cluster.crashAll();
       removesItselfUnseen(controller);
       LocalCluster.IDS.forEach(cluster::start);
-      cluster.awaitTopic(null, it -> it.unfenced().size() == 3);
+      cluster.awaitCluster(it -> it.unfenced().size() == 3);
       cluster.createTopic("orders", 1);
     }
   }

@@ -1,7 +1,6 @@
 package io.tidemark.bench.chaos;
 
 import io.tidemark.bench.chaos.workload.OperationTimeline;
-import io.tidemark.client.TopicDescription;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +31,7 @@ final class ClusterRecoveryCheck {
   /** Null if all nodes serve, all replicas were in sync, and all loads have worked since then. */
   String problem(long since) throws InterruptedException {
     try {
-      TopicDescription nodes = answer(cluster.client().describeTopic(null));
+      var nodes = answer(cluster.client().describeCluster());
       controller = nodes.controllerId();
       if (controller < 0 || nodes.unfenced().size() < cluster.nodes().count()) {
         inSync.forget();

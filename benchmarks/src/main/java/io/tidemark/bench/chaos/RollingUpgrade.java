@@ -87,7 +87,7 @@ public final class RollingUpgrade {
   }
 
   private int controller() throws Exception {
-    return cluster.awaitTopic("a controller", null, it -> it.controllerId() >= 0).controllerId();
+    return cluster.awaitCluster("a controller", it -> it.controllerId() >= 0).controllerId();
   }
 
   /** The controller's node is the last one. So each build is the controller of the other one. */
@@ -157,7 +157,7 @@ public final class RollingUpgrade {
     await(admin().pauseMoves());
     await(admin().resumeMoves());
     report.accept("the feature level is " + level);
-    cluster.awaitTopic("the level on disk", null, any -> storedLevel(1) == level);
+    cluster.awaitCluster("the level on disk", any -> storedLevel(1) == level);
   }
 
   private int storedLevel(int id) {

@@ -90,7 +90,7 @@ final class ManyMessagesScenario implements LargeStateScenario {
               reader
                   .source(await(reader.earliest()), await(reader.latest()))
                   .runFold(0L, (count, it) -> count + 1, bench.processes().system()));
-      reader.close();
+      reader.stop();
     }
     return records;
   }

@@ -14,7 +14,7 @@ import io.tidemark.bench.workload.LoadOptions;
 import io.tidemark.bench.workload.RecordCountCheck;
 import io.tidemark.bench.workload.RecordWriter;
 import io.tidemark.bench.workload.SendSchedule;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.LinkedHashMap;
@@ -54,10 +54,10 @@ public final class BusyClusterCommand implements Callable<Integer> {
   /** Sums of epochs. They also count a change that was undone before the next look. */
   private record Epochs(int partitions, int leaders, int controller) {
     static Epochs of(BenchCluster bench) throws Exception {
-      List<PartitionState> states = await(bench.client().describeTopic(TOPIC)).partitions();
+      List<PartitionDescription> states = await(bench.client().describeTopic(TOPIC)).partitions();
       return new Epochs(
-          states.stream().mapToInt(PartitionState::partitionEpoch).sum(),
-          states.stream().mapToInt(PartitionState::leaderEpoch).sum(),
+          states.stream().mapToInt(PartitionDescription::partitionEpoch).sum(),
+          states.stream().mapToInt(PartitionDescription::leaderEpoch).sum(),
           await(bench.client().admin().describeQuorum()).leaderEpoch());
     }
   }

@@ -167,7 +167,7 @@ public final class DamageRepairCommand implements Callable<Integer> {
     PartitionReader reader = await(bench.client().reader(TOPIC, partition));
     long end = await(reader.latest());
     await(reader.source(0).take(end).runWith(Sink.ignore(), bench.processes().system()));
-    reader.close();
+    reader.stop();
   }
 
   private boolean areReplicasIdentical(BenchCluster bench) throws Exception {
@@ -175,7 +175,7 @@ public final class DamageRepairCommand implements Callable<Integer> {
     for (int partition = 0; partition < load.partitions(); partition++) {
       PartitionReader reader = await(bench.client().reader(TOPIC, partition));
       long end = await(reader.latest());
-      reader.close();
+      reader.stop();
       if (!ReplicaContentComparison.isIdentical(bench.client(), topic, partition, end)) {
         return false;
       }

@@ -215,9 +215,8 @@ public final class EntityFailoverCommand implements Callable<Integer> {
     int controller =
         bench
             .processes()
-            .awaitTopic(
+            .awaitCluster(
                 "nodes up",
-                null,
                 it -> it.controllerId() > 0 && it.unfenced().size() == BenchCluster.NODES)
             .controllerId();
     int other = (controller + round % (BenchCluster.NODES - 1)) % BenchCluster.NODES + 1;

@@ -12,8 +12,7 @@ import io.tidemark.bench.harness.RunResults;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
-import io.tidemark.client.TopicDescription;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import io.tidemark.internal.controller.topic.NewPartitions;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.internal.processes.NodeProcesses;
@@ -105,7 +104,7 @@ public final class PartitionScaleCommand implements Callable<Integer> {
     RunResults measure() throws Exception {
       count("create", "creating and writing", this::create);
       IdleClusterCommand.measureIdle(bench, time, figures);
-      int controller = await(bench.client().describeTopic(null)).controllerId();
+      int controller = await(bench.client().describeCluster()).controllerId();
       int victim = killsController ? controller : LeaderPlacement.other(controller);
       survivors = BenchCluster.IDS.stream().filter(id -> id != victim).toList();
       count("kill", "kill and writing", () -> kill(victim));
@@ -199,11 +198,17 @@ public final class PartitionScaleCommand implements Callable<Integer> {
     }
 
     /** Looks at one topic at a time, because a look at all of them would be a load of its own. */
-    private void awaitAll(String what, Predicate<PartitionState> condition) throws Exception {
+    private void awaitAll(String what, Predicate<PartitionDescription> condition) throws Exception {
       long until = System.nanoTime() + STEP_NANOS;
       for (int done = 0; done < topics.size(); ) {
-        TopicDescription topic = await(bench.client().describeTopic(topics.get(done)));
-        if (!topic.partitions().isEmpty() && topic.partitions().stream().allMatch(condition)) {
+        // The request fails while the broker that answers has not learned of a new topic.
+        if (await(
+            bench
+                .client()
+                .describeTopic(topics.get(done))
+                .handle(
+                    (topic, failure) ->
+                        failure == null && topic.partitions().stream().allMatch(condition)))) {
           done++;
         } else if (System.nanoTime() - until > 0) {
           throw new IllegalStateException(

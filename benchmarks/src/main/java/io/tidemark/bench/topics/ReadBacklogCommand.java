@@ -14,7 +14,7 @@ import io.tidemark.bench.workload.BacklogReader;
 import io.tidemark.bench.workload.LoadOptions;
 import io.tidemark.bench.workload.RecordCountCheck;
 import io.tidemark.bench.workload.RecordWriter;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
@@ -114,7 +114,8 @@ public final class ReadBacklogCommand implements Callable<Integer> {
   private static void restartNodes(BenchCluster bench) throws Exception {
     bench.nodes().killAll();
     bench.nodes().startAll();
-    List<PartitionState> partitions = bench.processes().awaitInSync("restart", TOPIC).partitions();
+    List<PartitionDescription> partitions =
+        bench.processes().awaitInSync("restart", TOPIC).partitions();
     for (int i = 0; i < partitions.size(); i++) {
       if (!isLedByPreferred(partitions.get(i))) {
         await(bench.client().admin().electPreferredLeader(TOPIC, i));
@@ -128,7 +129,7 @@ public final class ReadBacklogCommand implements Callable<Integer> {
             it -> it.partitions().stream().allMatch(ReadBacklogCommand::isLedByPreferred));
   }
 
-  private static boolean isLedByPreferred(PartitionState partition) {
+  private static boolean isLedByPreferred(PartitionDescription partition) {
     return partition.leader() == partition.replicas().get(0);
   }
 

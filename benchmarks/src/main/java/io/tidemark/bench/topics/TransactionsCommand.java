@@ -11,7 +11,7 @@ import io.tidemark.bench.workload.CheckedTransactionWriter;
 import io.tidemark.bench.workload.LoadOptions;
 import io.tidemark.client.Producer;
 import io.tidemark.common.Acks;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import io.tidemark.internal.protocol.TopicName;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -77,9 +77,7 @@ public final class TransactionsCommand implements Callable<Integer> {
       bench.progress().report("killing node " + victim);
       bench.nodes().kill(victim);
       long before = commits.acknowledged();
-      bench
-          .processes()
-          .awaitTopic("commits go on", null, any -> commits.acknowledged() > before + 10);
+      bench.processes().awaitCluster("commits go on", any -> commits.acknowledged() > before + 10);
       bench.nodes().start(victim);
       bench.processes().awaitInSync("in sync again", TOPIC);
       bench.processes().awaitInSync("in sync again", TopicName.TRANSACTIONS);
@@ -93,7 +91,8 @@ public final class TransactionsCommand implements Callable<Integer> {
   }
 
   private static int leader(BenchCluster bench, String topic, int hash) throws Exception {
-    List<PartitionState> partitions = bench.processes().awaitInSync("in sync", topic).partitions();
+    List<PartitionDescription> partitions =
+        bench.processes().awaitInSync("in sync", topic).partitions();
     return partitions.get(Math.floorMod(hash, partitions.size())).leader();
   }
 }

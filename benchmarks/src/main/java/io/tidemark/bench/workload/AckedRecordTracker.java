@@ -51,7 +51,7 @@ public final class AckedRecordTracker extends AckRecorder {
           next = batch.nextOffset();
         }
       }
-      reader.close();
+      reader.stop();
     }
     return new RecordCountCheck(missing(seen), duplicates);
   }

@@ -34,7 +34,7 @@ public record RecordCountCheck(long lost, long duplicates) {
         TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
         there = await(reader.latest());
       }
-      reader.close();
+      reader.stop();
       lost += Math.max(0, acknowledged - there);
       duplicates += Math.max(0, there - acknowledged - tally.transactions());
     }

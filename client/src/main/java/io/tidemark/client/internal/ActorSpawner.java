@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import akka.Done;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
@@ -19,11 +20,15 @@ import java.util.concurrent.ConcurrentHashMap;
  * Spawns a client's actors. Thread-safe.
  *
  * <p>It uses no ask timeout, because a long pause of the JVM would then fail a healthy consumer.
- * Spawning fails only when the actor system terminates.
+ * Spawning fails only when the actor system terminates, or after {@link #stop}.
  */
 public final class ActorSpawner {
-  private record Spawn<T>(
-      Behavior<T> behavior, Props props, CompletableFuture<ActorRef<T>> started) {
+  private sealed interface Command {}
+
+  private record Stop() implements Command {}
+
+  private record Spawn<T>(Behavior<T> behavior, Props props, CompletableFuture<ActorRef<T>> started)
+      implements Command {
     void in(ActorContext<?> context) {
       started.complete(context.spawnAnonymous(behavior, props));
     }
@@ -32,9 +37,9 @@ public final class ActorSpawner {
   private final String systemName;
   private final Props props;
   private final ElasticThreadPool.TaskQueue results;
-  private final ActorRef<Spawn<?>> parent;
+  private final ActorRef<Command> parent;
   private final Set<CompletableFuture<?>> pending = ConcurrentHashMap.newKeySet();
-  private volatile boolean hasEnded;
+  private final CompletableFuture<Done> ended = new CompletableFuture<>();
 
   public ActorSpawner(ActorSystem<?> system, String name) {
     this(system, name, Props.empty());
@@ -47,15 +52,18 @@ public final class ActorSpawner {
     this.systemName = system.name();
     this.props = props;
     this.results = ApplicationDispatcher.pool(system).newLane();
-    Behavior<Spawn<?>> behavior =
+    Behavior<Command> behavior =
         Behaviors.receive(
-            (context, spawn) -> {
-              spawn.in(context);
-              return Behaviors.same();
+            (context, command) -> {
+              if (command instanceof Spawn<?> spawn) {
+                spawn.in(context);
+                return Behaviors.same();
+              }
+              return Behaviors.stopped();
             },
             (context, signal) -> {
               if (signal instanceof PostStop) {
-                hasEnded = true;
+                ended.complete(Done.getInstance());
                 pending.forEach(this::fail);
               }
               return Behaviors.same();
@@ -73,7 +81,7 @@ public final class ActorSpawner {
     CompletableFuture<ActorRef<T>> started = new CompletableFuture<>();
     pending.add(started);
     started.whenComplete((actor, failure) -> pending.remove(started));
-    if (hasEnded) {
+    if (ended.isDone()) {
       fail(started);
     } else {
       parent.tell(new Spawn<>(behavior, own, started));
@@ -82,9 +90,16 @@ public final class ActorSpawner {
     return results.deliver(started.copy());
   }
 
+  /** Stops all spawned actors, and completes when they have terminated. */
+  public CompletionStage<Done> stop() {
+    parent.tell(new Stop());
+    return results.deliver(ended.copy());
+  }
+
   private void fail(CompletableFuture<?> start) {
     start.completeExceptionally(
         new IllegalStateException(
-            "actor system '%s' is terminated or shutting down".formatted(systemName)));
+            "actor system '%s' is terminated or shutting down, or the client was stopped"
+                .formatted(systemName)));
   }
 }

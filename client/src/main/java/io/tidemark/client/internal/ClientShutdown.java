@@ -21,6 +21,7 @@ public final class ClientShutdown {
   private final Set<Supplier<CompletionStage<Done>>> consumers = ConcurrentHashMap.newKeySet();
   private final Set<Supplier<CompletionStage<Done>>> producers = ConcurrentHashMap.newKeySet();
   private volatile boolean hasBegun;
+  private volatile boolean isStopped;
 
   public void addConsumer(Runnable leave, CompletionStage<Done> ended) {
     Supplier<CompletionStage<Done>> close =
@@ -38,10 +39,23 @@ public final class ClientShutdown {
 
   public void addProducer(Supplier<CompletionStage<Done>> close) {
     producers.add(close);
+    if (isStopped) {
+      close.get();
+    }
   }
 
   public void removeProducer(Supplier<CompletionStage<Done>> close) {
     producers.remove(close);
+  }
+
+  /** Like {@link #run}, but also closes every producer that is created afterwards. */
+  public CompletionStage<Done> stop() {
+    return run()
+        .thenCompose(
+            done -> {
+              isStopped = true;
+              return closeAll(producers);
+            });
   }
 
   public CompletionStage<Done> run() {

@@ -1,10 +1,10 @@
 package io.tidemark.internal.kafka;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.LongPredicate;

@@ -96,7 +96,7 @@ class JavaClientTest {
           .toCompletableFuture()
           .get(60, TimeUnit.SECONDS);
     } finally {
-      reader.close();
+      reader.stop();
     }
   }
 

@@ -10,6 +10,7 @@ import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
 import akka.actor.Props;
 import akka.actor.Terminated;
+import io.tidemark.common.NodeFailure;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -42,7 +43,7 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
   }
 
   private final ExtendedActorSystem system;
-  private final CompletableFuture<String> failure = new CompletableFuture<>();
+  private final CompletableFuture<NodeFailure> failure = new CompletableFuture<>();
   private volatile BooleanSupplier isLeaving = () -> false;
 
   /** Null until it is needed. */
@@ -57,7 +58,7 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
   }
 
   /** Completes with the first reason, on the thread that has failed. */
-  public CompletionStage<String> failure() {
+  public CompletionStage<NodeFailure> failure() {
     return failure;
   }
 
@@ -66,15 +67,16 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
   }
 
   /** Fails the node, for a reason that the caller has logged. */
-  public void fail(String reason) {
-    failure.complete(reason);
+  public void fail(NodeFailure.Reason reason, String message) {
+    failure.complete(new FatalFailure(reason, message));
   }
 
   /** Fails the node, unless it is ending anyway. */
   public void failed(String part, Throwable cause) {
     if (!isEnding()) {
       LOG.error("Tidemark's {} has failed, and only a new actor system repairs that", part, cause);
-      fail("Tidemark's %s has failed: %s".formatted(part, cause));
+      fail(
+          NodeFailure.Reason.INTERNAL_ERROR, "Tidemark's %s has failed: %s".formatted(part, cause));
     }
   }
 

@@ -141,7 +141,8 @@ class FatalFailureMonitorTest {
         .failure()
         .toCompletableFuture()
         .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-        .join();
+        .join()
+        .message();
   }
 
   private static <T> T bug() {

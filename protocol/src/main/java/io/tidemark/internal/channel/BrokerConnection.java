@@ -47,6 +47,7 @@ public final class BrokerConnection {
   /** For at most the time of a look-up in the DNS and a greeting. */
   private final List<Outgoing> waiting = new ArrayList<>();
 
+  private final CompletableFuture<String> closeRequested = new CompletableFuture<>();
   private volatile FramedConnection open;
   private volatile IOException failure;
   private volatile long failedAt;
@@ -68,9 +69,15 @@ public final class BrokerConnection {
                           ? "the greeting failed (%s); check that this is a client port, and this client's certificate or tidemark.security.login"
                               .formatted(reason)
                           : reason));
+      closeRequested.thenAccept(connection::close);
     } catch (IOException | RuntimeException e) {
       failed(e.toString());
     }
+  }
+
+  /** Closes the connection, even if it is still being opened, and so fails its pending requests. */
+  public void close() {
+    closeRequested.complete("the client was stopped");
   }
 
   private synchronized void opened(

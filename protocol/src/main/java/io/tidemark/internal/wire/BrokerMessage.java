@@ -2,11 +2,11 @@ package io.tidemark.internal.wire;
 
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,6 @@
 package io.tidemark.internal.backup;
 
 import io.tidemark.common.Backup;
-import io.tidemark.common.BackupCheck;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.CoveringObjects;
@@ -13,6 +12,7 @@ import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.context.BackupResponses;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupManifest;
+import io.tidemark.internal.protocol.controller.BackupCheck;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -1,7 +1,6 @@
 package io.tidemark.internal.broker;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.broker.BrokerEffect.AskController;
 import io.tidemark.internal.broker.BrokerEffect.Report;
 import io.tidemark.internal.clock.AgreedTimeOffsets;
@@ -17,6 +16,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.CreateInternal
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ResignController;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replica.model.ReplicaNotice;
 import io.tidemark.internal.retry.RequestIdGenerator;

@@ -1,10 +1,10 @@
 package io.tidemark.internal.broker;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.internal.wire.BrokerMessage.TopicsListed;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package io.tidemark.internal.broker;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.wire.WireSerializer;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,6 +1,5 @@
 package io.tidemark.internal.broker;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.partition.OfflineReplicas;
 import io.tidemark.internal.metadata.MatchingPartitions;
 import io.tidemark.internal.metadata.MetadataChange;
@@ -8,6 +7,7 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ReportReplicas;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.retry.Backoff;
 import java.util.ArrayList;

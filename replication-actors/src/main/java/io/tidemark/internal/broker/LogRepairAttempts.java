@@ -1,12 +1,12 @@
 package io.tidemark.internal.broker;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.log.repair.ReplacementBatches;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.retry.Backoff;
 import java.util.ArrayDeque;
 import java.util.Comparator;

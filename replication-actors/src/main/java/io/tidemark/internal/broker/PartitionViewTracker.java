@@ -1,6 +1,5 @@
 package io.tidemark.internal.broker;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -9,6 +8,7 @@ import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replica.model.PartitionView.Peer;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;

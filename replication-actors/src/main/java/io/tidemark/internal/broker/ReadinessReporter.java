@@ -1,12 +1,12 @@
 package io.tidemark.internal.broker;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.broker.BrokerEffect.Report;
 import io.tidemark.internal.metadata.MatchingPartitions;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.List;
 import java.util.Optional;
 

@@ -3,7 +3,6 @@ package io.tidemark.internal.coordinator;
 import static io.tidemark.internal.retry.RetryState.NEVER;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
@@ -11,6 +10,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.retry.InFlightRequests;

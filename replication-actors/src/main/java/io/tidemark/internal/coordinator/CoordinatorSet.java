@@ -1,7 +1,6 @@
 package io.tidemark.internal.coordinator;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -10,6 +9,7 @@ import io.tidemark.internal.protocol.NodeTag;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -1,6 +1,6 @@
 package io.tidemark.internal.metadata;
 
-import io.tidemark.common.BackupStatus;
+import io.tidemark.internal.protocol.metadata.BackupStatus;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.metadata.RestoreOrigin;

@@ -1,7 +1,7 @@
 package io.tidemark.internal.metadata;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.Set;

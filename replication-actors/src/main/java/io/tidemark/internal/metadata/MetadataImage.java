@@ -1,6 +1,5 @@
 package io.tidemark.internal.metadata;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerFenced;
@@ -13,6 +12,7 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.ProducerIdsGiven;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.metadata.ReplicaCount;
 import io.tidemark.internal.protocol.metadata.SettingsOwner;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;

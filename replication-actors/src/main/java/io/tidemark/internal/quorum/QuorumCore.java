@@ -1,12 +1,12 @@
 package io.tidemark.internal.quorum;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.QuorumDescription;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse;

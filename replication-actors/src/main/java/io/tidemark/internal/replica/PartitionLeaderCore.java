@@ -1,10 +1,10 @@
 package io.tidemark.internal.replica;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;

@@ -1,13 +1,13 @@
 package io.tidemark.internal.replica;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.CompactRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;

@@ -1,10 +1,10 @@
 package io.tidemark.internal.standby;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package io.tidemark.internal.standby;
 
 import io.tidemark.common.Header;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.coordinator.CoordinatorLog;
 import io.tidemark.internal.coordinator.CoordinatorRecord;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
 import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;

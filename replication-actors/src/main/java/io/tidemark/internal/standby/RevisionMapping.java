@@ -1,6 +1,6 @@
 package io.tidemark.internal.standby;
 
-import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.nio.ByteBuffer;
 
 /**

@@ -1,7 +1,6 @@
 package io.tidemark.internal.standby;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.coordinator.CoordinatorCore;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
@@ -13,6 +12,7 @@ import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.protocol.replica.SessionResponse;

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
-import io.tidemark.common.BackupCheck;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.MemoryStore;
@@ -26,6 +25,7 @@ import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.BackupCheck;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.record.RecordBatchBuilder;

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.archive.store.ObjectStore;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.context.BackupSettings;
@@ -21,6 +20,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;

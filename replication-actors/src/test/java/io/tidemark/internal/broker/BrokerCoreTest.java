@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataChange;
@@ -19,6 +18,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.ReportReplicas
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.BrokerRegistered;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.model.ReplicaNotice;
 import io.tidemark.internal.version.FeatureLevel;
 import java.util.ArrayList;

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.log.repair.ReplacementBatches;
@@ -15,6 +14,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

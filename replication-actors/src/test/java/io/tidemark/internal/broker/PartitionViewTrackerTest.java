@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -13,6 +12,7 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replica.model.PartitionView.Peer;
 import io.tidemark.internal.wire.WireSerializer;

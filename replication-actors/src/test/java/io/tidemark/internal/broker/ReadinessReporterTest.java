@@ -2,7 +2,6 @@ package io.tidemark.internal.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.broker.BrokerEffect.Report;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataChange;
@@ -13,6 +12,7 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerFenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

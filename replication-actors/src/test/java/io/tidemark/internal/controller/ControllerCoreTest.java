@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.decision.ControllerInput.Activated;
 import io.tidemark.internal.controller.decision.ControllerInput.Deactivated;
@@ -27,6 +26,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse.SessionConfir
 import io.tidemark.internal.protocol.controller.MedianTime;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaderStarted;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -3,8 +3,6 @@ package io.tidemark.internal.controller;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
-import io.tidemark.common.QuorumDescription;
 import io.tidemark.internal.controller.decision.ControllerEffect;
 import io.tidemark.internal.controller.decision.ControllerEffect.Append;
 import io.tidemark.internal.controller.decision.ControllerEffect.AskLogEnd;
@@ -38,8 +36,10 @@ import io.tidemark.internal.protocol.controller.ControllerResponse.BrokerRegiste
 import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
 import io.tidemark.internal.protocol.controller.ControllerResponse.HeartbeatAnswered;
 import io.tidemark.internal.protocol.controller.ControllerResponse.TopicCreated;
+import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaderStarted;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.quorum.model.VoterChange;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.FeatureLevel;

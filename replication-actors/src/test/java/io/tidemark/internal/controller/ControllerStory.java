@@ -1,11 +1,11 @@
 package io.tidemark.internal.controller;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.stories.Command;
 import io.tidemark.stories.Story;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.tidemark.internal.controller;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

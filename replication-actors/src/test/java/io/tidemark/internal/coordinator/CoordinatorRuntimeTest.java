@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.broker.CoordinatorKinds;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect.Send;
@@ -23,6 +22,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupResponse;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

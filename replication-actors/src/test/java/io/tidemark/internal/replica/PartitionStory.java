@@ -2,7 +2,7 @@ package io.tidemark.internal.replica;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;

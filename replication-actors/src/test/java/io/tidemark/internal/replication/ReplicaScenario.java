@@ -2,13 +2,13 @@ package io.tidemark.internal.replication;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.log.compaction.BatchSource;
 import io.tidemark.internal.log.compaction.CleanerProgress;
 import io.tidemark.internal.log.compaction.LogCleaner;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
 import io.tidemark.internal.protocol.controller.ControllerRequest.IsrMember;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupResponse;
 import io.tidemark.internal.protocol.replica.CompactRequest;

@@ -3,7 +3,7 @@ package io.tidemark.internal.standby;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,6 +1,5 @@
 package io.tidemark.simulation.mutant;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataSnapshotCodec;
@@ -9,6 +8,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.Expectation;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.quorum.StaleDirectoryCheck;
 import io.tidemark.internal.quorum.model.VoterChange;
 import io.tidemark.internal.replica.leader.SimReplica;

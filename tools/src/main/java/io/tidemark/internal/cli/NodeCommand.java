@@ -170,10 +170,10 @@ final class NodeCommand implements Callable<Integer> {
           });
       // Not through the pool: the reason must be known before the system has ended.
       Node.of(system)
-          .refused()
+          .whenFailed()
           .thenAccept(
-              reason -> {
-                refusal.set(reason);
+              failure -> {
+                refusal.set(failure.message());
                 system.terminate();
               });
       // Also without a port of its own, a node reports to the dashboards of the others.

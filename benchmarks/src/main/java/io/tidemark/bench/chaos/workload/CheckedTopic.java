@@ -142,7 +142,7 @@ final class CheckedTopic {
                       history(partition).stored(Integer.parseInt(key), it.offset());
                     }),
                 cluster.system()));
-    reader.close();
+    reader.stop();
   }
 
   /** After {@link #check}: the numbers that some partitions have, and others not. */
@@ -169,7 +169,7 @@ final class CheckedTopic {
   private static long endOf(ProcessCluster cluster, String name, int partition) throws Exception {
     PartitionReader reader = await(cluster.client().reader(name, partition));
     long end = await(reader.latest());
-    reader.close();
+    reader.stop();
     return end;
   }
 }

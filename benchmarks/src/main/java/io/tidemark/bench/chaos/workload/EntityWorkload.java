@@ -42,8 +42,8 @@ final class EntityWorkload implements ChaosWorkload {
   @Override
   public void plant() throws Exception {
     deposits.plantSecondOwner();
-    cluster.awaitTopic("two owners", null, any -> deposits.concurrentAnswers() >= 3);
-    cluster.awaitTopic("a lost deposit", null, any -> plantLoss());
+    cluster.awaitCluster("two owners", any -> deposits.concurrentAnswers() >= 3);
+    cluster.awaitCluster("a lost deposit", any -> plantLoss());
   }
 
   private boolean plantLoss() {

@@ -20,4 +20,7 @@ public interface BrokerTransport {
 
   /** Sends a request to the broker's replica of its partition. */
   void tellReplica(String address, ReplicaMessage.Ask ask);
+
+  /** Closes the connections that this transport owns. Those of the actor system stay open. */
+  default void close() {}
 }

@@ -40,6 +40,7 @@ public final class ClientPortTransport implements BrokerTransport {
 
   private final ClientClusterCheck cluster = new ClientClusterCheck();
   private final List<String> bootstrap;
+  private volatile boolean isClosed;
 
   /** When a connection to each of the first addresses has last ended. */
   private final Map<String, Long> failedAt = new ConcurrentHashMap<>();
@@ -109,7 +110,12 @@ public final class ClientPortTransport implements BrokerTransport {
     }
     noteFailures();
     brokers.values().removeIf(it -> it.hasFailedFor(RECONNECT_NANOS));
-    return brokers.computeIfAbsent(address, this::connect);
+    BrokerConnection connection = brokers.computeIfAbsent(address, this::connect);
+    // Checked afterwards, because a concurrent close() may have missed the new connection.
+    if (isClosed) {
+      connection.close();
+    }
+    return connection;
   }
 
   private BrokerConnection connect(String address) {
@@ -146,5 +152,11 @@ public final class ClientPortTransport implements BrokerTransport {
             .toList();
     untried.forEach(this::to);
     return untried.isEmpty() && brokers.values().stream().noneMatch(BrokerConnection::isOpen);
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    brokers.values().forEach(BrokerConnection::close);
   }
 }

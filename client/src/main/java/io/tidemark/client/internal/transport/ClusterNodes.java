@@ -47,6 +47,7 @@ public final class ClusterNodes {
   private final LastSeenLeaderEpochs epochs = new LastSeenLeaderEpochs();
   private final SharedTopicLookups shared = new SharedTopicLookups();
   private final TopicLookupThrottle paced;
+  private volatile boolean isClosed;
   private volatile long restoringUntil = System.nanoTime();
 
   /**
@@ -155,6 +156,11 @@ public final class ClusterNodes {
       Class<T> answer,
       Function<ActorRef<T>, BrokerMessage> question,
       Duration timeout) {
+    if (isClosed) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException(
+              "This TidemarkClient was stopped. Connect a new client to send further requests."));
+    }
     silentSince.putIfAbsent(address, System.nanoTime() + Math.min(LATE_NANOS, timeout.toNanos()));
     return transport
         .ask(address, question, timeout)
@@ -207,6 +213,14 @@ public final class ClusterNodes {
   private static boolean isNotReady(Object answered) {
     return answered instanceof TopicDescribed topic && topic.error().isRetriable()
         || answered instanceof TopicsListed topics && topics.error() != ErrorCode.NONE;
+  }
+
+  /**
+   * Closes the connections, and fails each later {@link #ask} with an error that is not retried.
+   */
+  public void close() {
+    isClosed = true;
+    transport.close();
   }
 
   public List<String> bootstrap() {

@@ -2,7 +2,6 @@ package io.tidemark.cluster.internal.node;
 
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.channel.ClientRequestHandler;
 import io.tidemark.internal.metadata.TopicImage;
@@ -11,6 +10,7 @@ import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;

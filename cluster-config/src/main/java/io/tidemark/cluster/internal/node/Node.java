@@ -12,6 +12,7 @@ import akka.cluster.MemberStatus;
 import akka.cluster.UniqueAddress;
 import akka.cluster.typed.Cluster;
 import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.internal.NodeOwnedClient;
 import io.tidemark.cluster.internal.FailoverHistory;
 import io.tidemark.cluster.internal.NodeMetadataCache;
 import io.tidemark.cluster.internal.NodeObserver;
@@ -30,6 +31,7 @@ import io.tidemark.cluster.internal.replica.NodeReplicas;
 import io.tidemark.cluster.internal.replica.ReplicaDataLossCheck;
 import io.tidemark.cluster.internal.replica.ReplicaFiles;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.NodeFailure;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.broker.BrokerEffect;
 import io.tidemark.internal.broker.access.AclAuthorizer;
@@ -104,7 +106,7 @@ public final class Node implements Extension {
   private final StandbyHost standbys;
   private final NodeJournalRegistry journals;
   private final FailoverHistory failovers = new FailoverHistory();
-  private final CompletableFuture<String> refusal = new CompletableFuture<>();
+  private final CompletableFuture<NodeFailure> failed = new CompletableFuture<>();
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
   private final CompletableFuture<Void> registered = new CompletableFuture<>();
   private final CompletableFuture<Done> released = new CompletableFuture<>();
@@ -146,7 +148,7 @@ public final class Node implements Extension {
         new SlowLifecycleLogger(system, settings.brokerId(), Duration.ofSeconds(10));
     this.storage = LocalStorage.get(system);
     this.disk = new DiskUsageReporter(settings, storage);
-    this.directory = new NodeDirectory(system, storage.directory(), refusal);
+    this.directory = new NodeDirectory(system, storage.directory(), failed);
     directory.requireNoDuplicate();
     List<PartitionId> lost = ReplicaDataLossCheck.in(storage, settings.brokerId());
     UniqueAddress unique = Cluster.get(system).selfMember().uniqueAddress();
@@ -179,6 +181,7 @@ public final class Node implements Extension {
             "tidemark",
             OWN_THREADS);
     this.client = TidemarkClient.connectByRemoting(system, List.of(address));
+    NodeOwnedClient.get(system).set(client);
     this.broker =
         new LocalBroker(
             system,
@@ -389,14 +392,14 @@ public final class Node implements Extension {
   }
 
   /** Runs the application's callbacks for a node that has failed. */
-  public void reportFailure(String reason) {
-    ready.completeExceptionally(new IllegalStateException(reason));
-    refusal.complete(reason);
+  public void reportFailure(NodeFailure failure) {
+    ready.completeExceptionally(new IllegalStateException(failure.message()));
+    failed.complete(failure);
   }
 
   /** Completes when the node has failed, or its directory has the data of another cluster. */
-  public CompletionStage<String> refused() {
-    return refusal;
+  public CompletionStage<NodeFailure> whenFailed() {
+    return failed;
   }
 
   /** The {@code host:port} for {@link TidemarkClient#connect}. */
@@ -477,11 +480,11 @@ public final class Node implements Extension {
 
   private void wasRefused(BrokerEffect.RegistrationRejected refused) {
     if (refused.error() == ErrorCode.UNSUPPORTED_VERSION) {
-      supervisor.fail(refused.reason());
+      supervisor.fail(NodeFailure.Reason.UNSUPPORTED_FEATURE_LEVEL, refused.reason());
     } else if (refused.error() == ErrorCode.FENCED_INSTANCE_ID) {
       directory.idIsTaken(refused.reason());
     } else {
-      refusal.completeAsync(refused::reason, system.executionContext());
+      directory.rejected(refused.reason());
     }
   }
 

@@ -10,6 +10,7 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.common.NodeFailure;
 import io.tidemark.internal.broker.actor.BrokerActor;
 import io.tidemark.internal.controller.actor.ControllerReplica;
 import io.tidemark.internal.retry.RestartBackoff;
@@ -135,7 +136,7 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
             : new IllegalStateException(
                 "it stops after each restart; see the errors before this one");
     if (cause instanceof UnsupportedFeatureLevelException) {
-      supervisor.fail(cause.getMessage());
+      supervisor.fail(NodeFailure.Reason.UNSUPPORTED_FEATURE_LEVEL, cause.getMessage());
     } else {
       restarts
           .pauseAfterFailure(System.nanoTime())

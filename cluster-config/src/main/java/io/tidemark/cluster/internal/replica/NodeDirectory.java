@@ -3,12 +3,14 @@ package io.tidemark.cluster.internal.replica;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
+import io.tidemark.common.NodeFailure;
 import io.tidemark.internal.controller.member.QuorumMemberDirectory;
 import io.tidemark.internal.journal.directory.StorageDirectory;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.quorum.ClusterIdentityCheck;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.supervision.FatalFailure;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.version.FeatureLevel;
 import io.tidemark.internal.wire.ActorSystemIdentity;
@@ -43,12 +45,12 @@ public final class NodeDirectory implements QuorumMemberDirectory {
   private final AtomicBoolean writingTime = new AtomicBoolean();
   private final AtomicBoolean isDuplicate = new AtomicBoolean();
   private final ActorSystemIdentity identity;
-  private final CompletableFuture<String> refusal;
+  private final CompletableFuture<NodeFailure> refusal;
   private volatile long generation;
   private volatile long recordedMs;
 
   public NodeDirectory(
-      ActorSystem<?> system, StorageDirectory directory, CompletableFuture<String> refusal) {
+      ActorSystem<?> system, StorageDirectory directory, CompletableFuture<NodeFailure> refusal) {
     this.identity = ActorSystemIdentity.get(system);
     this.refusal = refusal;
     this.system = system;
@@ -131,7 +133,9 @@ public final class NodeDirectory implements QuorumMemberDirectory {
 
   @Override
   public void rejected(String reason) {
-    refusal.completeAsync(() -> reason, system.executionContext());
+    refusal.completeAsync(
+        () -> new FatalFailure(NodeFailure.Reason.DIRECTORY_REJECTED, reason),
+        system.executionContext());
   }
 
   @Override
@@ -156,7 +160,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
       } catch (IOException e) {
         LOG.error("Cannot note in {} that its broker ID is taken", directory.path(), e);
       }
-      FatalFailureMonitor.get(system).fail(reason);
+      FatalFailureMonitor.get(system).fail(NodeFailure.Reason.DUPLICATE_BROKER_ID, reason);
     }
   }
 

@@ -126,7 +126,7 @@ public final class MachineOutboxLog implements OutboxLog {
               ended.whenComplete(
                   (done, failure) -> {
                     retrier.stop();
-                    reader.thenAccept(PartitionReader::close);
+                    reader.thenAccept(PartitionReader::stop);
                   });
               return started;
             });

@@ -86,7 +86,7 @@ public final class Bank {
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "bank");
     Tidemark node = Tidemark.get(system);
     node.joinCluster(system::terminate);
-    node.refused().thenRun(system::terminate);
+    node.whenFailed().thenRun(system::terminate);
     TidemarkManagement.start(system);
     Bank bank = new Bank(system);
 

@@ -6,6 +6,7 @@ import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterAcls;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.AclRules;
 import io.tidemark.internal.security.Caller;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -189,8 +190,8 @@ public final class AclRequests {
             same(Acl.Resource.class, pattern.resourceType()),
             same(Acl.PatternType.class, pattern.patternType()),
             pattern.name());
-    if (acl.problem() != null) {
-      throw Errors.INVALID_REQUEST.exception(acl.problem());
+    if (AclRules.problemOf(acl) != null) {
+      throw Errors.INVALID_REQUEST.exception(AclRules.problemOf(acl));
     }
     return acl;
   }

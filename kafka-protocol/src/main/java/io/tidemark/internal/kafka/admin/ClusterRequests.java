@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka.admin;
 
-import io.tidemark.common.QuorumDescription;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.AuthorizedOperations;
 import io.tidemark.internal.kafka.common.ControllerGateway;
@@ -14,6 +13,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.DescribeQuorum
 import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveVoter;
 import io.tidemark.internal.protocol.controller.ControllerRequest.UnregisterBroker;
 import io.tidemark.internal.protocol.controller.ControllerResponse.QuorumDescribed;
+import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.security.Caller;
 import java.util.List;
 import java.util.Objects;

@@ -1,7 +1,6 @@
 package io.tidemark.internal.kafka.admin;
 
 import io.tidemark.common.Acl.Operation;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.AuthorizedOperations;
 import io.tidemark.internal.kafka.common.TopicResolver;
@@ -11,6 +10,7 @@ import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.security.Caller;
 import java.util.List;
 import java.util.Objects;

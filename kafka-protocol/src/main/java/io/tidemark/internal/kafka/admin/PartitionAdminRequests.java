@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka.admin;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.ControllerGateway;
 import io.tidemark.internal.kafka.common.SequentialRequests;
@@ -8,6 +7,7 @@ import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ElectLeader;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.security.Caller;
 import java.util.List;
 import java.util.Map;

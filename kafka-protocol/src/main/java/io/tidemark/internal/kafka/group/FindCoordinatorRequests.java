@@ -1,7 +1,6 @@
 package io.tidemark.internal.kafka.group;
 
 import io.tidemark.common.Acl.Operation;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.kafka.common.TransactionCoordinatorGateway;
@@ -13,6 +12,7 @@ import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
 import io.tidemark.internal.security.Caller;
 import java.util.List;

@@ -2,7 +2,6 @@ package io.tidemark.internal.kafka.partition;
 
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.AuthorizedOperations;
 import io.tidemark.internal.kafka.common.NewTopicDefaults;
@@ -15,6 +14,7 @@ import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.RateLimitedLogger;
 import java.util.HashSet;

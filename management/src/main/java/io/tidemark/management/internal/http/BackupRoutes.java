@@ -2,8 +2,8 @@ package io.tidemark.management.internal.http;
 
 import akka.http.javadsl.model.StatusCodes;
 import io.tidemark.common.Backup;
-import io.tidemark.common.BackupCheck;
 import io.tidemark.common.BackupProgress;
+import io.tidemark.internal.protocol.controller.BackupCheck;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.BackupTask;

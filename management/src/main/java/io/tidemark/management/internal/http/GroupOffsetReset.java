@@ -111,8 +111,7 @@ final class GroupOffsetReset {
       TidemarkClient client, TopicPartition partition, Target target) {
     return client
         .reader(partition.topic(), partition.partition())
-        .thenCompose(
-            reader -> target.apply(reader).whenComplete((found, failure) -> reader.close()))
+        .thenCompose(reader -> target.apply(reader).whenComplete((found, failure) -> reader.stop()))
         .thenApply(offset -> Map.entry(partition, offset));
   }
 }

@@ -68,7 +68,7 @@ final class RecordSearch {
                         end ->
                             start(apiRequest, reader, end)
                                 .thenCompose(from -> scan(apiRequest, reader, from, end, system)))
-                    .whenComplete((found, failure) -> reader.close()))
+                    .whenComplete((found, failure) -> reader.stop()))
         .whenComplete((found, failure) -> SEARCHES.release());
   }
 

@@ -4,7 +4,7 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
 import akka.pattern.Patterns;
 import io.tidemark.cluster.internal.node.Node;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.wire.BrokerActorLookup;
 import io.tidemark.internal.wire.BrokerMessage;
@@ -32,7 +32,7 @@ final class ReplicaProbe {
   /** Returns the answers that arrive in time, by node. It does not wait for nodes that are down. */
   CompletionStage<Map<Integer, Described>> describe(ClusterView view, PartitionId partition) {
     // The view can be slightly older, and a request would restart a replica that was just removed.
-    PartitionState current = node.broker().image().partition(partition);
+    PartitionDescription current = node.broker().image().partition(partition);
     List<Integer> replicas = current == null ? List.of() : current.replicas();
     Map<Integer, Described> answers = new ConcurrentHashMap<>();
     return CompletableFuture.allOf(

@@ -58,7 +58,7 @@ final class UnreadRecordsProbe {
     return node.client()
         .reader(range.topic(), range.partition(), IsolationLevel.READ_COMMITTED)
         .thenCompose(
-            reader -> contentOf(reader, range).whenComplete((found, failure) -> reader.close()))
+            reader -> contentOf(reader, range).whenComplete((found, failure) -> reader.stop()))
         .handle(
             (found, failure) -> {
               known.replace(range, failure == null ? found : Content.RECORDS);

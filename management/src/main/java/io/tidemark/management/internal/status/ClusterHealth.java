@@ -1,10 +1,10 @@
 package io.tidemark.management.internal.status;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.List;
 import java.util.function.IntPredicate;
 

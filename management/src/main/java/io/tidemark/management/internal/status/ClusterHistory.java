@@ -1,9 +1,9 @@
 package io.tidemark.management.internal.status;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;

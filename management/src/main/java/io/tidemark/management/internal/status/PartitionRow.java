@@ -1,9 +1,9 @@
 package io.tidemark.management.internal.status;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.ReplicaStatus;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -309,7 +309,7 @@ public final class TidemarkJournal implements StoredJournal {
             },
             () -> {
               pages.cancel();
-              reader.close();
+              reader.stop();
             }));
   }
 

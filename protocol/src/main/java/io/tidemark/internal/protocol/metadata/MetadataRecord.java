@@ -3,8 +3,6 @@ package io.tidemark.internal.protocol.metadata;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.tidemark.common.Acl;
-import io.tidemark.common.BackupStatus;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.codec.OptionalField;
 import io.tidemark.internal.version.BuildVersion;

@@ -1,7 +1,5 @@
 package io.tidemark.internal.protocol.metadata;
 
-import io.tidemark.common.PartitionState;
-
 /**
  * How many replicas a topic's partitions are meant to have, unless an operator has pinned them.
  *

@@ -1,8 +1,8 @@
 package io.tidemark.internal.backup.context;
 
 import io.tidemark.common.Backup;
-import io.tidemark.common.BackupStatus;
 import io.tidemark.internal.controller.recovery.BackupChanges;
+import io.tidemark.internal.protocol.metadata.BackupStatus;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.Supplier;

@@ -1,7 +1,6 @@
 package io.tidemark.internal.backup.continuous;
 
 import io.tidemark.common.BackupProgress;
-import io.tidemark.common.BackupStatus;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.context.BackupHealth;
@@ -14,6 +13,7 @@ import io.tidemark.internal.backup.ownership.StoreFolderOwnership;
 import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.catalog.DamagedObjects;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.BackupStatus;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import java.util.List;
 import java.util.UUID;

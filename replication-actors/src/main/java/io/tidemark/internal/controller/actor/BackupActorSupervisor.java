@@ -5,6 +5,7 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.common.NodeFailure;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.retry.RestartBackoff;
@@ -68,7 +69,9 @@ final class BackupActorSupervisor {
               pause -> context.scheduleOnce(pause, context.getSelf(), new Stopped(actor, true)),
               () ->
                   FatalFailureMonitor.get(context.getSystem())
-                      .fail("Tidemark's actor for backups fails after each restart"));
+                      .fail(
+                          NodeFailure.Reason.INTERNAL_ERROR,
+                          "Tidemark's actor for backups fails after each restart"));
     }
   }
 

@@ -8,6 +8,7 @@ import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.AclRules;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import java.util.List;
 import java.util.NavigableSet;
@@ -31,8 +32,8 @@ public final class AclChanges {
           Acl.MAX_PER_MESSAGE);
     }
     for (Acl acl : request.create()) {
-      if (acl.problem() != null) {
-        return refuse(ErrorCode.INVALID_REQUEST, "%s", acl.problem());
+      if (AclRules.problemOf(acl) != null) {
+        return refuse(ErrorCode.INVALID_REQUEST, "%s", AclRules.problemOf(acl));
       }
     }
     Set<Acl> known = changes.image().acls().all();

@@ -1,10 +1,10 @@
 package io.tidemark.internal.controller.decision;
 
-import io.tidemark.common.QuorumDescription;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.QuorumDescription;
 import java.util.List;
 
 /**

@@ -1,8 +1,8 @@
 package io.tidemark.internal.controller.decision;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

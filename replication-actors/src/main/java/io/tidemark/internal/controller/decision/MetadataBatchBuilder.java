@@ -1,6 +1,5 @@
 package io.tidemark.internal.controller.decision;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataRecordCodec;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -11,6 +10,7 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerFenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

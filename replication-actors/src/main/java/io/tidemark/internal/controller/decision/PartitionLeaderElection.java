@@ -1,8 +1,8 @@
 package io.tidemark.internal.controller.decision;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;

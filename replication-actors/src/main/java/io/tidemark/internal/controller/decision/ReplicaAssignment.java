@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller.decision;
 
-import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.tidemark.internal.controller.healing;
 
-import io.tidemark.common.QuorumDescription;
 import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.NodesImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import java.util.Map;
 import java.util.TreeMap;

@@ -3,7 +3,6 @@ package io.tidemark.internal.controller.partition;
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -13,6 +12,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.IsrMember;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.PartitionAltered;
 import io.tidemark.internal.protocol.controller.ControllerResponse.PartitionsAltered;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

@@ -3,7 +3,6 @@ package io.tidemark.internal.controller.partition;
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.PartitionLeaderElection;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -14,6 +13,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.StepAside;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.Done;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

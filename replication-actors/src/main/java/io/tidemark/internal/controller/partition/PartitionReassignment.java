@@ -3,7 +3,6 @@ package io.tidemark.internal.controller.partition;
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.ReplicaAssignment;
 import io.tidemark.internal.protocol.PartitionId;
@@ -11,6 +10,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.Done;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;

@@ -3,12 +3,12 @@ package io.tidemark.internal.controller.partition;
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ElectLeader;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.Done;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.List;
 
 /**

@@ -1,6 +1,5 @@
 package io.tidemark.internal.controller.partition;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.decision.ControllerEffect;
 import io.tidemark.internal.controller.decision.ControllerEffect.AskLogEnd;
 import io.tidemark.internal.controller.decision.ControllerEffect.Warn;
@@ -11,6 +10,7 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,6 +1,5 @@
 package io.tidemark.internal.controller.placement;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.decision.ReplicaAssignment;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Move;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -8,6 +7,7 @@ import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import java.util.ArrayList;
 import java.util.Comparator;

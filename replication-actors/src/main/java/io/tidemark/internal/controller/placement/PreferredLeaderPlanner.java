@@ -1,9 +1,9 @@
 package io.tidemark.internal.controller.placement;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Move;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;

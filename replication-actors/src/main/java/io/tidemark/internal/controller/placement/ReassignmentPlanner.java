@@ -1,6 +1,5 @@
 package io.tidemark.internal.controller.placement;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.decision.ReplicaAssignment;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Move;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Obstacle;
@@ -8,6 +7,7 @@ import io.tidemark.internal.controller.placement.ReassignmentPlan.Purpose;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

@@ -2,9 +2,7 @@ package io.tidemark.internal.controller.recovery;
 
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
-import io.tidemark.common.BackupStatus;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.config.FeatureLevelChanges;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
@@ -17,7 +15,9 @@ import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.BackupStatus;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.metadata.ReplicaCount;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.metadata.RestoreOrigin;

@@ -1,7 +1,5 @@
 package io.tidemark.internal.controller.recovery;
 
-import io.tidemark.common.BackupStatus;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.PartitionLeaderElection;
 import io.tidemark.internal.log.LogState;
@@ -11,8 +9,10 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataSnapshotCodec;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.BackupStatus;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import io.tidemark.internal.protocol.metadata.StoreOwnership;

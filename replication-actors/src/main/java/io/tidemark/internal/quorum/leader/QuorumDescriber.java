@@ -1,8 +1,8 @@
 package io.tidemark.internal.quorum.leader;
 
-import io.tidemark.common.QuorumDescription;
-import io.tidemark.common.QuorumDescription.Replica;
 import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.protocol.controller.QuorumDescription;
+import io.tidemark.internal.protocol.controller.QuorumDescription.Replica;
 import io.tidemark.internal.quorum.model.VoterSet;
 import io.tidemark.internal.replication.leader.LeaderCore;
 import java.util.List;

@@ -2,7 +2,6 @@ package io.tidemark.internal.quorum.leader;
 
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.QuorumDescription;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
@@ -10,6 +9,7 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.log.VotersRecord;
+import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;

@@ -3,9 +3,9 @@ package io.tidemark.internal.replica.leader;
 import static io.tidemark.internal.retry.RetryState.NEVER;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
 import io.tidemark.internal.protocol.controller.ControllerRequest.IsrMember;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replica.model.PartitionView.Peer;
 import io.tidemark.internal.replication.ReplicaEffect.ProposeIsr;

@@ -1,8 +1,8 @@
 package io.tidemark.internal.replica.model;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.Map;
 
 /**

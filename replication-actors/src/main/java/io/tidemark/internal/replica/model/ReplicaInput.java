@@ -1,7 +1,6 @@
 package io.tidemark.internal.replica.model;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.archive.ArchiveProgress;
 import io.tidemark.internal.archive.ArchiveTask;
 import io.tidemark.internal.archive.store.ObjectStoreException;
@@ -10,6 +9,7 @@ import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.CleanerProgress;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.replication.ReplicaEffect;

@@ -1,6 +1,6 @@
 package io.tidemark.internal.replication.leader;
 
-import io.tidemark.common.QuorumDescription;
+import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.replication.ReplicaSettings;
 import java.util.UUID;

@@ -2,10 +2,10 @@ package io.tidemark.internal.replication.leader;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.index.LeaderEpochs.OffsetsForLeaderEpoch;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;

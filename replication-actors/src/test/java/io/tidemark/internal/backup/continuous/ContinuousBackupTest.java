@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
 import io.tidemark.common.Compression;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.archive.ObjectUpload;
 import io.tidemark.internal.archive.format.ObjectName;
@@ -24,6 +23,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.TransactionState;
 import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.backup.QuietPort;
@@ -19,6 +18,7 @@ import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupRequest.Kind;
 import io.tidemark.internal.protocol.replica.BackupResponse;

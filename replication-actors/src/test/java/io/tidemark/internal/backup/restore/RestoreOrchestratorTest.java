@@ -8,13 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.ScriptedCluster;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import java.nio.ByteBuffer;

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
 import io.tidemark.common.Compression;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.archive.ObjectUpload;
@@ -26,6 +25,7 @@ import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatch;

@@ -12,7 +12,6 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.broker.BrokerInput;
 import io.tidemark.internal.controller.actor.ControllerReplica.ControllerMoved;
 import io.tidemark.internal.controller.actor.ControllerReplica.ImageChanged;
@@ -27,6 +26,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.actor.LocalReplicas;
 import io.tidemark.internal.replica.model.ReplicaNotice.ReplicaFailed;
 import io.tidemark.internal.security.Authorizer;

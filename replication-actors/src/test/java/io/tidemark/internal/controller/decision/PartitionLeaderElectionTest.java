@@ -2,10 +2,10 @@ package io.tidemark.internal.controller.decision;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

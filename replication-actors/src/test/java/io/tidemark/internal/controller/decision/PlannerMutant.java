@@ -1,6 +1,5 @@
 package io.tidemark.internal.controller.decision;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.placement.ReassignmentPlan;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Move;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Purpose;
@@ -12,6 +11,7 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.NodeState.Disk;
 import io.tidemark.internal.protocol.metadata.NodeState.Mode;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.metadata.SettingsOwner;
 import java.util.List;
 import java.util.Map;

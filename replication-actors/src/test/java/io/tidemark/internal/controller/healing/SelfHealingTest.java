@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.ControllerSettings;
 import io.tidemark.internal.controller.decision.ControllerInput;
@@ -28,6 +27,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.DrainBroker;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ReportDisk;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicRestored;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,7 +3,6 @@ package io.tidemark.internal.controller.partition;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
@@ -12,6 +11,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.IsrMember;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.PartitionAltered;
 import io.tidemark.internal.protocol.controller.ControllerResponse.PartitionsAltered;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.ControllerSettings;
 import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

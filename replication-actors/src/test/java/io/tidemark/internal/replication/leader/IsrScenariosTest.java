@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.ScenarioReplica;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaScenario;

@@ -1,9 +1,9 @@
 package io.tidemark.internal.replica.leader;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.ReplicaCore;
 import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replication.ReplicaSettings;

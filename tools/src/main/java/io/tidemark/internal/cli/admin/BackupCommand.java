@@ -1,8 +1,8 @@
 package io.tidemark.internal.cli.admin;
 
 import io.tidemark.common.Backup;
-import io.tidemark.common.BackupCheck;
 import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.protocol.controller.BackupCheck;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;

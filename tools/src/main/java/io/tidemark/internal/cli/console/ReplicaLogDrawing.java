@@ -1,7 +1,7 @@
 package io.tidemark.internal.cli.console;
 
 import io.tidemark.client.ReplicaDescription;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -36,7 +36,7 @@ public final class ReplicaLogDrawing {
       return new Log(node, "offline", -1, -1, -1, Collections.emptyNavigableMap());
     }
 
-    public static Log of(ReplicaDescription replica, PartitionState state) {
+    public static Log of(ReplicaDescription replica, PartitionDescription state) {
       int node = replica.brokerId();
       return new Log(
           node,

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
@@ -19,8 +19,8 @@ import java.util.Locale;
  */
 record DemoResult(
     Figures figures,
-    List<PartitionState> before,
-    List<PartitionState> after,
+    List<PartitionDescription> before,
+    List<PartitionDescription> after,
     long truncated,
     long strange,
     String stall,
@@ -129,7 +129,7 @@ record DemoResult(
     out.println(f.ok() ? "ok" : "NOT OK");
   }
 
-  private static String leader(PartitionState state) {
+  private static String leader(PartitionDescription state) {
     return (state.leader() < 0 ? "none" : state.leader()) + "@" + state.leaderEpoch();
   }
 }

@@ -39,7 +39,7 @@ final class DemoVerifier {
       PartitionReader reader = await(client.reader(topic.topic(), partition));
       long end = await(reader.latest());
       compare(partition, reader, end);
-      reader.close();
+      reader.stop();
       compareReplicas(partition, end);
     }
   }

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tidemark.client.ReplicaDescription;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import io.tidemark.internal.cli.console.ReplicaLogDrawing;
 import java.io.IOException;
 import java.util.List;
@@ -52,7 +52,7 @@ final class DivergenceDemo {
   }
 
   private void show(
-      DivergenceTimeline.Step step, PartitionState state, List<ReplicaDescription> replicas)
+      DivergenceTimeline.Step step, PartitionDescription state, List<ReplicaDescription> replicas)
       throws Exception {
     if (steps.isEmpty()) {
       System.out.println(ReplicaLogDrawing.LEGEND);
@@ -75,7 +75,7 @@ final class DivergenceDemo {
   }
 
   /** A killed node keeps the log that it last reported, which is still on its disk. */
-  private void draw(PartitionState state, List<ReplicaDescription> replicas) {
+  private void draw(PartitionDescription state, List<ReplicaDescription> replicas) {
     logs.replaceAll(
         (node, last) ->
             new ReplicaLogDrawing.Log(

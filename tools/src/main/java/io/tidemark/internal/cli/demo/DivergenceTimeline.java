@@ -13,7 +13,7 @@ import io.tidemark.client.ReplicaDescription;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.common.Acks;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import io.tidemark.internal.channel.handshake.PortKind;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.internal.cli.local.ReplicaContentComparison;
@@ -94,7 +94,7 @@ public final class DivergenceTimeline {
      * @param state the leader, leader epoch and ISR
      * @param replicas what the running nodes report, in the order of their IDs
      */
-    void reached(Step step, PartitionState state, List<ReplicaDescription> replicas)
+    void reached(Step step, PartitionDescription state, List<ReplicaDescription> replicas)
         throws Exception;
   }
 
@@ -247,7 +247,7 @@ public final class DivergenceTimeline {
     observer.reached(step, current.partitions().get(0), List.copyOf(replicas.values()));
   }
 
-  private boolean isCurrent(PartitionState state) {
+  private boolean isCurrent(PartitionDescription state) {
     return state.leaderEpoch() == replicas.get(2).leaderEpoch()
         && state.isr().size() == replicas.size();
   }
@@ -315,7 +315,7 @@ public final class DivergenceTimeline {
       } while (!batches.isEmpty());
       return values;
     } finally {
-      reader.close();
+      reader.stop();
     }
   }
 }

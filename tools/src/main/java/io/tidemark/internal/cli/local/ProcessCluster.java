@@ -4,9 +4,10 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.common.PartitionState;
+import io.tidemark.common.PartitionDescription;
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.io.IOException;
@@ -16,10 +17,12 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** A cluster of {@link NodeProcesses}, and a client of it in this process. */
 public final class ProcessCluster {
@@ -74,8 +77,7 @@ public final class ProcessCluster {
 
   /** Waits until all nodes are members. */
   public void awaitNodes() throws Exception {
-    awaitTopic(
-        "nodes up", null, topic -> topic.unfenced().size() == nodes.count() && nodes.acceptHttp());
+    awaitCluster("nodes up", it -> it.unfenced().size() == nodes.count() && nodes.acceptHttp());
   }
 
   /** Waits until every replica has been started on its own node, and is in sync. */
@@ -90,11 +92,7 @@ public final class ProcessCluster {
     return awaitTopic(what, topic, timeout, found -> isRunning(found, started));
   }
 
-  /**
-   * Waits until a broker tells what is wanted; fails when a node ends by itself.
-   *
-   * @param topic null for the cluster alone
-   */
+  /** Waits until a broker tells what is wanted; fails when a node ends by itself. */
   public TopicDescription awaitTopic(
       String what, String topic, Predicate<TopicDescription> condition) throws Exception {
     return awaitTopic(what, topic, TIMEOUT, condition);
@@ -103,18 +101,39 @@ public final class ProcessCluster {
   private TopicDescription awaitTopic(
       String what, String topic, Duration timeout, Predicate<TopicDescription> condition)
       throws Exception {
+    return poll(
+        what,
+        timeout,
+        () -> client.describeTopic(topic),
+        found -> {
+          progress.show(what, wholePartitions(found), found.partitions().size());
+          return condition.test(found);
+        });
+  }
+
+  /** Waits until a broker's description of the cluster meets the condition. */
+  public ClusterDescription awaitCluster(String what, Predicate<ClusterDescription> condition)
+      throws Exception {
+    return poll(
+        what,
+        TIMEOUT,
+        client::describeCluster,
+        found -> {
+          progress.show(what, found.unfenced().size(), nodes.count());
+          return condition.test(found);
+        });
+  }
+
+  private <T> T poll(
+      String what, Duration timeout, Supplier<CompletionStage<T>> describe, Predicate<T> condition)
+      throws Exception {
     long until = System.nanoTime() + timeout.toNanos();
     while (System.nanoTime() < until) {
       checkNodes();
-      CompletableFuture<TopicDescription> asked = client.describeTopic(topic).toCompletableFuture();
+      CompletableFuture<T> asked = describe.get().toCompletableFuture();
       BlockingRequests.awaitQuietly(asked, POLL_MILLIS * 4);
       if (asked.isDone() && !asked.isCompletedExceptionally()) {
-        TopicDescription found = asked.join();
-        if (topic == null) {
-          progress.show(what, found.unfenced().size(), nodes.count());
-        } else {
-          progress.show(what, wholePartitions(found), found.partitions().size());
-        }
+        T found = asked.join();
         if (condition.test(found)) {
           return found;
         }
@@ -175,7 +194,7 @@ public final class ProcessCluster {
 
   private static long wholePartitions(TopicDescription topic) {
     return topic.partitions().stream()
-        .filter(partition -> partition.leader() != PartitionState.NO_LEADER)
+        .filter(partition -> partition.leader() != PartitionDescription.NO_LEADER)
         .filter(partition -> partition.isr().size() == partition.replicas().size())
         .count();
   }

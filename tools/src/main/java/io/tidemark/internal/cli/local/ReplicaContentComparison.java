@@ -41,7 +41,7 @@ public final class ReplicaContentComparison {
     for (int broker : topic.partitions().get(partition).replicas()) {
       PartitionReader reader = await(client.replicaReader(topic.topic(), partition, broker));
       contents.add(isCompacted ? valuesOf(reader, end) : contentOf(reader, end));
-      reader.close();
+      reader.stop();
     }
     return contents.size() == 1;
   }

@@ -12,7 +12,7 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.QuorumDescription;
+import io.tidemark.common.QuorumInfo;
 import io.tidemark.internal.cli.Main;
 import io.tidemark.internal.cli.SteadyLoad;
 import io.tidemark.internal.cli.local.TemporaryDirectories;
@@ -117,10 +117,9 @@ public class SelfHealingTest {
   }
 
   private void assertVoters(Integer... ids) {
-    List<QuorumDescription.Replica> voters =
-        await(cluster.client().admin().describeQuorum()).voters();
-    assertEquals(List.of(ids), voters.stream().map(QuorumDescription.Replica::brokerId).toList());
-    for (QuorumDescription.Replica voter : voters) {
+    List<QuorumInfo.Replica> voters = await(cluster.client().admin().describeQuorum()).voters();
+    assertEquals(List.of(ids), voters.stream().map(QuorumInfo.Replica::brokerId).toList());
+    for (QuorumInfo.Replica voter : voters) {
       assertEquals(
           LocalStorage.get(cluster.node(voter.brokerId())).directory().directoryId(),
           voter.directoryId());
@@ -162,7 +161,7 @@ public class SelfHealingTest {
       throws IOException {
     start(6, Map.of());
     MachineRef<Long> visits = visitsOn(cluster.startWithoutStorage(4));
-    TopicDescription machines = cluster.awaitTopic(VISITS.topic(), it -> it.topicId() != null);
+    TopicDescription machines = cluster.awaitTopic(VISITS.topic(), any -> true);
     assertEquals(3, machines.partitions().get(0).replicas().size());
     IntStream.of(1, 2, 3).mapToObj(cluster::node).forEach(SelfHealingTest::visitsOn);
 

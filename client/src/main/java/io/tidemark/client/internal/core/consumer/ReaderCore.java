@@ -2,8 +2,8 @@ package io.tidemark.client.internal.core.consumer;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;

@@ -1,11 +1,11 @@
 package io.tidemark.client.internal.core.producer;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
 import java.util.HashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.tidemark.client.internal.core.session;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.protocol.replica.SessionResponse;

@@ -7,7 +7,7 @@ import io.tidemark.client.internal.core.producer.ProducerEffect.SendBatch;
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.record.RecordBatch;

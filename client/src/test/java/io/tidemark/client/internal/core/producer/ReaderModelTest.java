@@ -7,7 +7,7 @@ import io.tidemark.client.internal.core.consumer.ReaderCore;
 import io.tidemark.client.internal.core.consumer.ReaderEffect;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.protocol.replica.SessionResponse;

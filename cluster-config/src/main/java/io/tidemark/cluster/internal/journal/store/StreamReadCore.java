@@ -1,9 +1,9 @@
 package io.tidemark.cluster.internal.journal.store;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.retry.InFlightRequests;

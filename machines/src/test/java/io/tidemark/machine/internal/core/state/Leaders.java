@@ -1,7 +1,6 @@
 package io.tidemark.machine.internal.core.state;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
 import io.tidemark.internal.log.compaction.KeepFromHeader;
@@ -11,6 +10,7 @@ import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;

@@ -1,9 +1,9 @@
 package io.tidemark.management.internal.status.diagnosis;
 
-import io.tidemark.common.BackupStatus;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.metadata.BackupStatus;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.management.internal.status.ClusterHealth;
 import io.tidemark.management.internal.status.ClusterView;

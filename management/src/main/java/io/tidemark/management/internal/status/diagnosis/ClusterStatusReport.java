@@ -1,10 +1,10 @@
 package io.tidemark.management.internal.status.diagnosis;
 
-import io.tidemark.common.BackupStatus;
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.BackupStatus;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.management.internal.status.ClusterHealth;
 import io.tidemark.management.internal.status.ClusterHistory;
 import io.tidemark.management.internal.status.ClusterHistoryEvent;

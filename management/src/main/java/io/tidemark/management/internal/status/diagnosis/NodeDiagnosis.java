@@ -1,8 +1,8 @@
 package io.tidemark.management.internal.status.diagnosis;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.ReplicaStatus;
 import io.tidemark.internal.replica.compaction.CompactionStatus;
 import io.tidemark.management.internal.status.ClusterView;

@@ -1,11 +1,11 @@
 package io.tidemark.management.internal.status.diagnosis;
 
-import io.tidemark.common.PartitionState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.metadata.ReplicaCount;
 import io.tidemark.management.internal.status.ClusterView;
 import io.tidemark.management.internal.status.QuantityFormatter;

@@ -1,5 +1,6 @@
-package io.tidemark.common;
+package io.tidemark.internal.protocol.metadata;
 
+import io.tidemark.common.PartitionDescription;
 import java.util.List;
 
 /**
@@ -37,9 +38,8 @@ public record PartitionState(
     List<Integer> removing,
     List<Integer> offline,
     int uncleanEpoch,
-    boolean pinned) {
-
-  public static final int NO_LEADER = -1;
+    boolean pinned)
+    implements PartitionDescription {
 
   /** Epochs leap by at least this over the elections that a recovery or a restore has lost. */
   public static final int EPOCH_LEAP = 1 << 16;
@@ -119,10 +119,7 @@ public record PartitionState(
         pinned);
   }
 
-  /**
-   * The intended number of replicas. During a reassignment, it is not more than the number before
-   * it or after it.
-   */
+  @Override
   public int replicationFactor() {
     return replicas.size() - Math.max(adding.size(), removing.size());
   }

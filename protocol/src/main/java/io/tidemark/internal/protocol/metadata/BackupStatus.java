@@ -1,4 +1,6 @@
-package io.tidemark.common;
+package io.tidemark.internal.protocol.metadata;
+
+import io.tidemark.common.ContinuousBackupStatus;
 
 /**
  * The state of a cluster's continuous backup. Times are in ms since the epoch.
@@ -10,24 +12,22 @@ package io.tidemark.common;
  * @param problem why backups fail, or what the last one lacks; empty when all is well
  */
 public record BackupStatus(
-    long sinceMs, long lastCompleteMs, long overdueMs, long holdMs, String problem) {
+    long sinceMs, long lastCompleteMs, long overdueMs, long holdMs, String problem)
+    implements ContinuousBackupStatus {
 
   public static final BackupStatus OFF = new BackupStatus(0, 0, 0, 0, "");
 
-  /** Returns whether continuous backup is switched on. */
+  @Override
   public boolean enabled() {
     return sinceMs > 0;
   }
 
-  /**
-   * The age of the last complete backup in ms. Before the first one, it is the time since backups
-   * were switched on. It is −1 while they are off.
-   */
+  @Override
   public long ageMs(long nowMs) {
     return enabled() ? Math.max(0, nowMs - (lastCompleteMs > 0 ? lastCompleteMs : sinceMs)) : -1;
   }
 
-  /** Returns whether backups are on, and the last complete one is too old. */
+  @Override
   public boolean overdue(long nowMs) {
     return ageMs(nowMs) > overdueMs;
   }

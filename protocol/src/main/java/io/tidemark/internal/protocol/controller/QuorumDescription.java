@@ -1,5 +1,6 @@
-package io.tidemark.common;
+package io.tidemark.internal.protocol.controller;
 
+import io.tidemark.common.QuorumInfo;
 import java.util.List;
 import java.util.UUID;
 
@@ -21,5 +22,6 @@ public record QuorumDescription(
    * @param sinceCaughtUpMs time since it last had all records of the leader
    */
   public record Replica(
-      int brokerId, UUID directoryId, long endOffset, long sinceFetchMs, long sinceCaughtUpMs) {}
+      int brokerId, UUID directoryId, long endOffset, long sinceFetchMs, long sinceCaughtUpMs)
+      implements QuorumInfo.Replica {}
 }

@@ -1,5 +1,6 @@
-package io.tidemark.common;
+package io.tidemark.internal.protocol.controller;
 
+import io.tidemark.common.BackupCheckResult;
 import java.util.List;
 
 /**
@@ -11,7 +12,8 @@ import java.util.List;
  * @param problems each names an object that is damaged or missing; at most {@value #MAX_PROBLEMS}.
  *     Empty when every backup can be restored
  */
-public record BackupCheck(int backups, long objects, long bytes, List<String> problems) {
+public record BackupCheck(int backups, long objects, long bytes, List<String> problems)
+    implements BackupCheckResult {
 
   public static final int MAX_PROBLEMS = 100;
 

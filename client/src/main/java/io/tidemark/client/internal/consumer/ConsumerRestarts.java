@@ -1,4 +1,4 @@
-package io.tidemark.client;
+package io.tidemark.client.internal.consumer;
 
 import akka.Done;
 import akka.NotUsed;
@@ -9,6 +9,7 @@ import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.serialization.SerializationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param <C> the control of one run of the consumer
  */
-final class ConsumerRestarts<C> {
+public final class ConsumerRestarts<C> {
   private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
 
   private final Consumer<C> shutdown;
@@ -46,7 +47,7 @@ final class ConsumerRestarts<C> {
     this.shutdown = shutdown;
   }
 
-  static <T, C> Source<T, CompletionStage<ConsumerRestarts<C>>> source(
+  public static <T, C> Source<T, CompletionStage<ConsumerRestarts<C>>> source(
       RestartSettings settings, Supplier<Source<T, C>> consumer, Consumer<C> shutdown) {
     return Source.<T, ConsumerRestarts<C>>fromMaterializer(
         (materializer, attributes) -> new ConsumerRestarts<>(shutdown).restart(settings, consumer));
@@ -107,7 +108,7 @@ final class ConsumerRestarts<C> {
     }
   }
 
-  synchronized CompletionStage<Done> end(Function<C, CompletionStage<Done>> how) {
+  public synchronized CompletionStage<Done> end(Function<C, CompletionStage<Done>> how) {
     isStopped = true;
     if (!isRunning) {
       kill.shutdown();
@@ -115,13 +116,14 @@ final class ConsumerRestarts<C> {
     return askCurrent(how);
   }
 
-  synchronized CompletionStage<Done> askCurrent(Function<C, CompletionStage<Done>> question) {
+  public synchronized CompletionStage<Done> askCurrent(
+      Function<C, CompletionStage<Done>> question) {
     return current == null
         ? CompletableFuture.completedFuture(Done.getInstance())
         : question.apply(current);
   }
 
-  CompletionStage<Done> streamEnded() {
+  public CompletionStage<Done> streamEnded() {
     return streamEnded;
   }
 }

@@ -1,0 +1,30 @@
+package io.tidemark.internal.protocol.metadata;
+
+import io.tidemark.common.Acl;
+import java.util.regex.Pattern;
+
+/** Validates access rules, so that the controller and the Kafka port reject the same rules. */
+public final class AclRules {
+  private static final int MAX_NAME_LENGTH = 255;
+  private static final Pattern HOST = Pattern.compile("\\*|[0-9a-f.:]{3,39}");
+
+  private AclRules() {}
+
+  /** Describes why the rule is invalid; null for a valid one. */
+  public static String problemOf(Acl acl) {
+    String name = acl.name();
+    String principal = acl.principal();
+    if (name.isEmpty() || Math.max(name.length(), principal.length()) > MAX_NAME_LENGTH) {
+      return "the name and the principal of an ACL must have 1 to %s characters"
+          .formatted(MAX_NAME_LENGTH);
+    } else if (!principal.startsWith(Acl.USER) || principal.equals(Acl.USER)) {
+      return "invalid principal '%s'; allowed: 'User:' and a name, or 'User:*'"
+          .formatted(principal);
+    } else if (!HOST.matcher(acl.host()).matches()) {
+      return "invalid host '%.100s'; allowed: an IP address, or '*'".formatted(acl.host());
+    } else if (acl.resource() == Acl.Resource.CLUSTER && !acl.covers(Acl.CLUSTER)) {
+      return "invalid name '%s' for the cluster; allowed: '%s'".formatted(name, Acl.CLUSTER);
+    }
+    return null;
+  }
+}
