@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Watches the free space on the disk of a storage directory, and tells the node to reject
- * producers' records below {@code tidemark.storage.min-free}.
+ * producers' records below {@code tidemark.storage.min-free-space}.
  *
  * <p>Deleting records and restarting both require small writes, so a completely full disk could
  * never be cleaned up. When space gets low, this class therefore creates a reserve file of up to 64

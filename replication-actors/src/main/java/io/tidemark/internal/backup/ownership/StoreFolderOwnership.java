@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  * <p>After a restart of all nodes, a cluster cannot know whether it is a clone. It therefore writes
  * a claim object and waits, because an owner that still runs answers with a new token. The original
  * may also just be down, so a cluster whose addresses have all changed additionally needs an
- * operator's confirmation in {@code tidemark.backup.moved-to}.
+ * operator's confirmation in {@code tidemark.backup.new-cluster-address}.
  */
 public final class StoreFolderOwnership {
   /**
