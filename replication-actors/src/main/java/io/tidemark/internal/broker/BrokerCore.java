@@ -31,9 +31,9 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * A node's broker as a deterministic state machine. It registers with the controller, sends
- * heartbeats, gives each replica its metadata, and forwards requests to the controller. It uses no
- * clock, randomness or I/O.
+ * Makes the decisions of a node's broker, which manages the node's partition replicas. It registers with the controller, sends heartbeats, starts and removes replicas as the cluster metadata changes, reacts to log and disk failures, and forwards requests to the controller.
+ *
+ * <p>It turns each {@link BrokerInput} into a list of effects and has no clock, randomness or I/O of its own, so the same code runs in {@code BrokerActor} and in the simulator.
  */
 public class BrokerCore {
   public static final long TICK_NANOS = BrokerTickSchedule.BUSY_NANOS;
@@ -64,11 +64,11 @@ public class BrokerCore {
   private final Supplier<UUID> uuids;
   private final BrokerLifecycle lifecycle;
   private final PartitionViewTracker views;
-  private final LogFailureTracker logs;
+  private final LogFailureTracker logFailures;
   private final DamagedLogRepairer repairs;
   private final DiskHealthMonitor disk;
-  private final ControllerRequestForwarder link;
-  private final BrokerMetadataCache cluster = new BrokerMetadataCache();
+  private final ControllerRequestForwarder forwarder;
+  private final BrokerMetadataCache metadataCache = new BrokerMetadataCache();
   private final ReadinessReporter readiness;
   private final BrokerTickSchedule ticks = new BrokerTickSchedule();
   private MetadataImage image = MetadataImage.EMPTY;
@@ -77,7 +77,7 @@ public class BrokerCore {
   private ControllerRequest lastReport;
   private long resignAt;
   private long createInternalAt;
-  private boolean leaves;
+  private boolean leaveRequested;
   private ControllerResponse lastRefusal;
 
   @SuppressWarnings("this-escape") // The parts only keep the methods, and call them later.
@@ -87,10 +87,10 @@ public class BrokerCore {
     this.uuids = setup.uuids();
     this.lifecycle = new BrokerLifecycle(setup.registration(), ids);
     this.views = new PartitionViewTracker(self, setup.stored(), this::mayTake);
-    this.logs = new LogFailureTracker(self);
+    this.logFailures = new LogFailureTracker(self);
     this.repairs = new DamagedLogRepairer(self, setup.quarantined());
     this.disk = new DiskHealthMonitor(self, setup.flushTimeMaxMs() * 1_000_000);
-    this.link = new ControllerRequestForwarder(ids);
+    this.forwarder = new ControllerRequestForwarder(ids);
     this.readiness = new ReadinessReporter(self, voters);
   }
 
@@ -123,8 +123,8 @@ public class BrokerCore {
           .clock
           .read(read.wallClockMs(), now)
           .ifPresent(it -> out.add(new Report(lifecycle.clock.isWrong(), it)));
-    } else if (input instanceof BrokerInput.RepairProgressed mended) {
-      mended(mended, now, out);
+    } else if (input instanceof BrokerInput.RepairProgressed progress) {
+      repairProgressed(progress, now, out);
     } else if (input instanceof BrokerInput.RangeFetched answer) {
       repairs.fetched(answer, image, now, out);
     } else if (input instanceof BrokerInput.RangeRequested request) {
@@ -136,7 +136,7 @@ public class BrokerCore {
     } else if (input instanceof BrokerInput.StandbysLoaded loaded) {
       lifecycle.setLoaded(loaded.partitions());
     } else if (input instanceof BrokerInput.LeaveRequested) {
-      leaves = true;
+      leaveRequested = true;
       lifecycle.leave(now);
       timePassed(now, out);
     } else if (input instanceof BrokerInput.TimePassed) {
@@ -183,22 +183,22 @@ public class BrokerCore {
   private void requested(BrokerInput.Requested asked, long now, List<BrokerEffect> out) {
     int needed = RequiredFeatureLevel.of(asked.request());
     FeaturesImage versions = image.versions();
-    if (cluster.isCurrent() && !versions.allows(needed) && needed > versions.commonLevel()) {
+    if (metadataCache.isCurrent() && !versions.allows(needed) && needed > versions.commonLevel()) {
       out.add(
           new BrokerEffect.Answer(
               asked.token(),
               FeatureLevelChanges.tooEarly(
                   asked.request().getClass().getSimpleName(), needed, versions)));
     } else {
-      link.ask(asked.token(), asked.request(), now, out);
+      forwarder.ask(asked.token(), asked.request(), now, out);
     }
   }
 
   private void metadataChanged(MetadataChange change, long now, List<BrokerEffect> out) {
     image = change.after();
-    cluster.imageChanged(image, self(), lifecycle.incarnation());
+    metadataCache.imageChanged(image, self(), lifecycle.incarnation());
     views.changed(change);
-    logs.changed(change);
+    logFailures.changed(change);
     readiness.changed(change);
     notifyReplicas(now, out);
   }
@@ -232,15 +232,15 @@ public class BrokerCore {
 
   /** Returns whether the state of the replica's log allows it to apply this metadata. */
   protected boolean mayTake(PartitionView view) {
-    return logs.mayTake(view)
+    return logFailures.mayTake(view)
         && !repairs.holdsBack(view.partition())
         && !views.isErasing(view.partition());
   }
 
   private void controllerMoved(
       BrokerInput.ControllerMoved moved, long now, List<BrokerEffect> out) {
-    cluster.controllerMoved(moved.leader());
-    link.controllerMoved(moved.reachable(), now, out);
+    metadataCache.controllerMoved(moved.leader());
+    forwarder.controllerMoved(moved.reachable(), now, out);
     if (moved.reachable()) {
       lifecycle.askAgain(now);
       reporting.retryAt(now);
@@ -256,7 +256,7 @@ public class BrokerCore {
       return;
     }
     if (!lifecycle.awaits(requestId)) {
-      link.answered(requestId, response, now, out);
+      forwarder.answered(requestId, response, now, out);
       return;
     }
     BrokerLifecycle.Phase before = lifecycle.phase();
@@ -302,10 +302,10 @@ public class BrokerCore {
   private void autoCreateTopic(String topic, long now, List<BrokerEffect> out) {
     if (topic != null
         && TopicName.INTERNAL.contains(topic)
-        && cluster.lacks(topic)
+        && metadataCache.lacks(topic)
         && now >= createInternalAt) {
       createInternalAt = now + CREATE_AGAIN_NANOS;
-      link.ask(
+      forwarder.ask(
           ControllerRequestForwarder.NO_TOKEN,
           new CreateInternalTopic(topic, uuids.get(), CreateInternalTopic.PARTITIONS, voters),
           now,
@@ -319,16 +319,16 @@ public class BrokerCore {
    * @param name null for only the brokers
    */
   public TopicDescribed describe(String name) {
-    return cluster.describe(name);
+    return metadataCache.describe(name);
   }
 
   /** The topics after a name, see {@link io.tidemark.internal.wire.BrokerMessage.ListTopics}. */
   public TopicsListed topics(String after) {
-    return cluster.topics(after);
+    return metadataCache.topics(after);
   }
 
   private void reportDead(int broker, UUID incarnation, long now, List<BrokerEffect> out) {
-    link.ask(ControllerRequestForwarder.NO_TOKEN, new BrokerDied(broker, incarnation), now, out);
+    forwarder.ask(ControllerRequestForwarder.NO_TOKEN, new BrokerDied(broker, incarnation), now, out);
   }
 
   private void replicaFailed(
@@ -337,7 +337,7 @@ public class BrokerCore {
     if (failure.damaged()) {
       repairs.failed(partition);
     }
-    if (logs.failed(partition, failure.ledEpoch(), failure.reason(), now)) {
+    if (logFailures.failed(partition, failure.ledEpoch(), failure.reason(), now)) {
       String message =
           "Replica of %s on broker %s is offline because its log failed: %s. All other replicas"
               + " keep working. The broker retries this one after 1 s, then less often, up to once"
@@ -349,15 +349,15 @@ public class BrokerCore {
 
   private void diskChecked(BrokerInput.DiskChecked checked, long now, List<BrokerEffect> out) {
     if (disk.checked(checked, now, out)) {
-      logs.changed();
+      logFailures.changed();
     }
     if (checked.full()) {
       repairs.makeRoom(now, out);
     }
     if (disk.hasNewSpace(checked)) {
-      logs.retryAll(now);
+      logFailures.retryAll(now);
     }
-    boolean isController = link.isReachable() && cluster.controller() == self();
+    boolean isController = forwarder.isReachable() && metadataCache.controller() == self();
     if (isController && disk.isUnfitForController() && now >= resignAt) {
       resignAt = now + REPORT_AGAIN_NANOS;
       out.add(new AskController(ids.next(), new ResignController(self())));
@@ -367,7 +367,7 @@ public class BrokerCore {
   private void damageFound(ReplicaNotice.DamageFound found, long now, List<BrokerEffect> out) {
     PartitionId partition = found.partition();
     if (repairs.found(partition)) {
-      logs.changed();
+      logFailures.changed();
       String message =
           "Log of %s on broker %s is damaged: %s. The broker repairs it from the other replicas";
       out.add(new Report(true, message.formatted(nameOf(partition), self(), found.reason())));
@@ -383,7 +383,7 @@ public class BrokerCore {
       return;
     }
     for (PartitionId partition : repairs.step(image, now, out)) {
-      logs.failed(partition, -1, "its log is damaged and is being restored", now);
+      logFailures.failed(partition, -1, "its log is damaged and is being restored", now);
     }
   }
 
@@ -394,7 +394,7 @@ public class BrokerCore {
       // The replica is being removed.
       return;
     }
-    logs.startNow(partition);
+    logFailures.startNow(partition);
     views.forget(partition);
     String message =
         "Log of %s on broker %s was damaged and is being restored from broker %s. The old log"
@@ -403,14 +403,14 @@ public class BrokerCore {
     notifyReplicas(now, out);
   }
 
-  private void mended(BrokerInput.RepairProgressed step, long now, List<BrokerEffect> out) {
+  private void repairProgressed(BrokerInput.RepairProgressed step, long now, List<BrokerEffect> out) {
     PartitionId partition = step.partition();
     if (repairs.mended(step, image, now, out)) {
-      logs.changed();
+      logFailures.changed();
       if (repairs.stopsReplica(partition)) {
-        logs.failed(partition, -1, "its log is damaged and is being mended", now);
-      } else if (!repairs.isDamaged(partition) && logs.failureOf(partition) != null) {
-        logs.startNow(partition);
+        logFailures.failed(partition, -1, "its log is damaged and is being mended", now);
+      } else if (!repairs.isDamaged(partition) && logFailures.failureOf(partition) != null) {
+        logFailures.startNow(partition);
         views.forget(partition);
       }
     }
@@ -418,13 +418,13 @@ public class BrokerCore {
 
   private void erased(PartitionId partition, List<BrokerEffect> out) {
     views.removed(partition);
-    logs.removed(partition);
+    logFailures.removed(partition);
     repairs.removed(partition, out);
   }
 
   private void replicaRecovered(PartitionId partition, long now, List<BrokerEffect> out) {
     repairs.recovered(partition);
-    if (!repairs.hasBegun(partition) && logs.recovered(partition, now)) {
+    if (!repairs.hasBegun(partition) && logFailures.recovered(partition, now)) {
       String message = "Replica of %s on broker %s is online again: its log was recovered";
       out.add(new Report(false, message.formatted(nameOf(partition), self())));
     }
@@ -437,8 +437,8 @@ public class BrokerCore {
 
   /** Compares the replicas with the metadata, so that lost or outdated reports are repeated. */
   private void reportReplicas(long now, List<BrokerEffect> out) {
-    if (reporting.isDue(now) && link.isReachable() && lifecycle.brokerEpoch() >= 0) {
-      logs.unreported(image, lifecycle.brokerEpoch(), repairs, disk)
+    if (reporting.isDue(now) && forwarder.isReachable() && lifecycle.brokerEpoch() >= 0) {
+      logFailures.unreported(image, lifecycle.brokerEpoch(), repairs, disk)
           .map(ControllerRequest.class::cast)
           .or(() -> disk.handOver(image, lifecycle.brokerEpoch()))
           .ifPresent(
@@ -455,22 +455,22 @@ public class BrokerCore {
   private void timePassed(long now, List<BrokerEffect> out) {
     lifecycle
         .due(image.nextOffset(), now)
-        .filter(ask -> link.isReachable())
+        .filter(ask -> forwarder.isReachable())
         .ifPresent(ask -> out.add(new AskController(ask.requestId(), ask.request())));
     reportReplicas(now, out);
-    link.timePassed(now, out);
+    forwarder.timePassed(now, out);
     repair(now, out);
-    for (PartitionId partition : logs.dueForRestart(now)) {
+    for (PartitionId partition : logFailures.dueForRestart(now)) {
       if (!repairs.hasBegun(partition)) {
         views.forget(partition);
       }
     }
     notifyReplicas(now, out);
-    if (!leaves && !isGone()) {
+    if (!leaveRequested && !isGone()) {
       readiness.report(image, lifecycle.brokerEpoch(), now).ifPresent(out::add);
     }
-    if (isGone() && leaves) {
-      leaves = false;
+    if (isGone() && leaveRequested) {
+      leaveRequested = false;
       views.started().forEach(id -> out.add(new BrokerEffect.Stop(id)));
       out.add(new BrokerEffect.Left());
     }
@@ -481,7 +481,7 @@ public class BrokerCore {
     if (image.isDeleted(partition)) {
       return "its topic was deleted";
     }
-    return views.isErasing(partition) ? "its log is being deleted" : logs.failureOf(partition);
+    return views.isErasing(partition) ? "its log is being deleted" : logFailures.failureOf(partition);
   }
 
   /** Returns whether this broker's log of the partition is damaged, and not repaired yet. */
@@ -491,7 +491,7 @@ public class BrokerCore {
 
   /** Returns whether the controller has answered all forwarded requests. */
   public boolean hasAskedAll() {
-    return link.isIdle();
+    return forwarder.isIdle();
   }
 
   /** Returns whether the broker has shut down and takes no further actions. */

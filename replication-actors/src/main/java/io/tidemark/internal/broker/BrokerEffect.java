@@ -9,7 +9,9 @@ import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.replica.model.PartitionView;
 
-/** An action that a {@code BrokerCore} requests; actions must be executed in order. */
+/**
+ * An action, such as contacting the controller or deleting a log, that {@code BrokerCore} returns to its actor because it performs no I/O itself. Effects must be executed in order.
+ */
 public sealed interface BrokerEffect {
   /** An action on the files of a replica, or for their repair. */
   sealed interface LogFileEffect extends BrokerEffect {

@@ -10,7 +10,9 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
 
-/** An input of a {@code BrokerCore}. */
+/**
+ * An event to which a broker's decision logic, {@code BrokerCore}, reacts. Clock readings and the results of disk operations also arrive as inputs, which keeps that logic deterministic.
+ */
 public sealed interface BrokerInput {
 
   /** New committed metadata. */

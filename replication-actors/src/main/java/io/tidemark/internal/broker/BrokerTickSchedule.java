@@ -5,8 +5,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse.HeartbeatAnsw
 import java.util.List;
 
 /**
- * When a broker ticks. Each tick wakes a thread, so an idle broker does so only for its heartbeats,
- * and once between them. Any news, any action and a disk at work bring the short ticks back.
+ * Chooses the interval of the broker's periodic timer, so that an idle node uses little CPU time. The timer normally fires every 50 ms. After three seconds with no activity except heartbeats, it fires only for each heartbeat and once in between.
  */
 final class BrokerTickSchedule {
   static final long BUSY_NANOS = 50_000_000;

@@ -16,16 +16,11 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Repairs this broker's damaged logs. A pure core.
+ * Decides how a broker repairs partition logs whose files are corrupt or have lost records.
  *
- * <p>A log is <em>mended</em>: only its lost batches are fetched, see {@link LogRepairAttempts}. If
- * that is impossible, it is <em>replaced</em>. First the controller removes the replica from ISR
- * and ELR. The replica then stops, its log is moved to a separate folder, and it starts again with
- * an empty log that it copies from its leader.
+ * <p>It first tries to fetch only the lost batches from other replicas ({@link LogRepairAttempts}). If that is impossible, it replaces the whole log. The controller removes the replica from the in-sync replicas (ISR) and the eligible leader replicas (ELR), the log is moved to a quarantine folder, and the replica copies its leader's log from the start.
  *
- * <p>Invariants: a log is moved only while another replica leads or a backup is being read, and
- * this one is neither in sync nor eligible. So the last replica with a partition's records always
- * keeps them. A record of a moved log is deleted only when the new log has it.
+ * <p>Invariants: a log is quarantined only while another replica leads or a backup is being restored, and this replica is in neither ISR nor ELR. The last replica with a partition's records therefore keeps them. While the replica stays on this broker, a quarantined record is deleted only when the new log has it.
  */
 final class DamagedLogRepairer {
   /** Interval for retries, because the replica may have to stop first, and the disk may fail. */
@@ -64,7 +59,7 @@ final class DamagedLogRepairer {
   private final Set<PartitionId> quarantined;
 
   /** Logs that were mended, but have not been recovered since. */
-  private final Set<PartitionId> unproven = new HashSet<>();
+  private final Set<PartitionId> awaitingRecovery = new HashSet<>();
 
   private long trimAt;
 
@@ -88,11 +83,11 @@ final class DamagedLogRepairer {
     Repair repair = damaged.get(partition);
     repair.stopped = true;
     repair.tolerated = false;
-    repair.replaceable |= unproven.contains(partition);
+    repair.replaceable |= awaitingRecovery.contains(partition);
   }
 
   void recovered(PartitionId partition) {
-    unproven.remove(partition);
+    awaitingRecovery.remove(partition);
     Repair repair = damaged.get(partition);
     if (repair != null) {
       repair.stopped = false;
@@ -160,7 +155,7 @@ final class DamagedLogRepairer {
   /** Returns the replicas whose replacement begins now. */
   List<PartitionId> step(MetadataImage image, long now, List<BrokerEffect> out) {
     List<PartitionId> beginning = new ArrayList<>();
-    long mending = damaged.values().stream().filter(it -> it.attempts.isRunning()).count();
+    long runningRepairs = damaged.values().stream().filter(it -> it.attempts.isRunning()).count();
     for (Map.Entry<PartitionId, Repair> entry : damaged.entrySet()) {
       Repair repair = entry.getValue();
       PartitionState state = image.partition(entry.getKey());
@@ -177,9 +172,9 @@ final class DamagedLogRepairer {
           repair.begun = true;
           beginning.add(entry.getKey());
         }
-      } else if (!repair.begun && mending < MAX_MENDING && hasReplica(state, self)) {
+      } else if (!repair.begun && runningRepairs < MAX_MENDING && hasReplica(state, self)) {
         repair.attempts.startIfDue(now, out);
-        mending += repair.attempts.isRunning() ? 1 : 0;
+        runningRepairs += repair.attempts.isRunning() ? 1 : 0;
       }
     }
     for (PartitionId partition : List.copyOf(quarantined)) {
@@ -247,7 +242,7 @@ final class DamagedLogRepairer {
     } else {
       damaged.remove(partition);
       if (repair.stopped) {
-        unproven.add(partition);
+        awaitingRecovery.add(partition);
       }
       result = "is whole again";
     }
@@ -292,14 +287,14 @@ final class DamagedLogRepairer {
 
   void isQuarantined(PartitionId partition) {
     damaged.remove(partition);
-    unproven.remove(partition);
+    awaitingRecovery.remove(partition);
     quarantined.add(partition);
   }
 
   /** The replica is being deleted, so no further step may touch its log. */
   void removed(PartitionId partition, List<BrokerEffect> out) {
     damaged.remove(partition);
-    unproven.remove(partition);
+    awaitingRecovery.remove(partition);
     deleteQuarantined(partition, out);
   }
 

@@ -10,13 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides when a broker's disk is too sick for a leader. The broker then hands over its
- * leaderships, and keeps sending heartbeats. Its followers need no such rule, because their leaders
- * remove them from the ISR. A pure core.
+ * Detects that a broker's disk is hanging, slow or full, and asks the controller to move the broker's partition leaderships elsewhere. The controller would not notice by itself, because heartbeats continue. Followers need no such rule, because their leaders remove them from the ISR.
  *
- * <p>A disk that hangs commits nothing, so only a last in-sync replica stays. A slow or full disk
- * still does some work, and the other disks may be no better. So its replicas also stay where min
- * ISR needs them.
+ * <p>A hanging disk commits nothing, so the broker keeps a leadership only as the last in-sync replica. A slow or full disk still does some work, so its replicas also stay where the minimum ISR size requires them.
  */
 final class DiskHealthMonitor {
   /** So much new space on a full disk is a reason to retry the logs that have failed. */
@@ -65,7 +61,8 @@ final class DiskHealthMonitor {
 
   /** Returns whether the disk's state has changed. */
   boolean checked(BrokerInput.DiskChecked disk, long now, List<BrokerEffect> out) {
-    // If the last check saw nothing, it was the process that stood still.
+    // Require two checks in a row. If the previous one saw no slow write, the whole process was
+    // paused, and the disk is not to blame.
     boolean hangs = disk.busyNanos() >= limitNanos && busyNanos >= limitNanos / 2;
     busyNanos = disk.busyNanos();
     if (busyNanos >= SLOW_STEP_NANOS) {

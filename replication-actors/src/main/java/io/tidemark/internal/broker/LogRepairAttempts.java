@@ -15,9 +15,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The attempts to mend one damaged log. In an attempt, the disk checks the log step by step and
- * names each lost range. The other replicas are asked for it in turn, whether they are in sync or
- * not. A range that none of them supplies is skipped, and needs a later attempt. A pure core.
+ * Drives the repair of one corrupt partition log with batches from other replicas. An attempt scans the local log for lost offset ranges, and requests each range from one replica after another, whether in sync or not. A range that no replica supplies is skipped, and a further attempt follows after a backoff. The I/O is returned as effects to the broker's actor.
  */
 final class LogRepairAttempts {
   /** How long an answer may take, plus the pause before the attempt: a slow disk needs longer. */
@@ -96,19 +94,21 @@ final class LogRepairAttempts {
     return leaderCleanedSkipped;
   }
 
-  /** The back-off only holds for replicas that were asked as they are now. */
+  /**
+ * Resets the backoff when another replica has restarted or changed its status, because it may now have the missing records.
+ */
   void notePeers(MetadataImage image, long now) {
     PartitionState state = image.partition(partition);
     List<Peer> before = peers;
     peers =
         sourcesIn(image).stream()
-            .filter(it -> it.id() != self && it.eligible())
+            .filter(broker -> broker.id() != self && broker.eligible())
             .map(
-                it ->
+                broker ->
                     new Peer(
-                        it.epoch(),
-                        !state.offline().contains(it.id()),
-                        state.isr().contains(it.id())))
+                        broker.epoch(),
+                        !state.offline().contains(broker.id()),
+                        state.isr().contains(broker.id())))
             .toList();
     if (!before.containsAll(peers)) {
       pause.reset();
@@ -122,11 +122,11 @@ final class LogRepairAttempts {
       leaderLacksSkipped = false;
       leaderCleanedSkipped = false;
       diskNanos = 0;
-      mend(ReplacementBatches.NONE, now, out);
+      continueRepair(ReplacementBatches.NONE, now, out);
     }
   }
 
-  private void mend(ReplacementBatches batches, long now, List<BrokerEffect> out) {
+  private void continueRepair(ReplacementBatches batches, long now, List<BrokerEffect> out) {
     phase = Phase.AT_DISK;
     diskSince = now;
     out.add(new BrokerEffect.RepairLog(partition, batches, stopsReplica));
@@ -139,7 +139,7 @@ final class LogRepairAttempts {
     }
     diskNanos += now - diskSince;
     if (progress instanceof RepairProgress.Advanced) {
-      mend(ReplacementBatches.NONE, now, out);
+      continueRepair(ReplacementBatches.NONE, now, out);
     } else if (progress instanceof RepairProgress.NeedsRecords lacks) {
       range = lacks.range();
       refusal = null;
@@ -148,7 +148,7 @@ final class LogRepairAttempts {
       askNext(now, out);
     } else if (progress instanceof RepairProgress.Rejected) {
       // After a late answer, that is not the broker that was asked last.
-      sources.removeIf(it -> it.id() == lastSupplier);
+      sources.removeIf(broker -> broker.id() == lastSupplier);
       askNext(now, out);
     } else if (progress instanceof RepairProgress.NeedsStop) {
       stopsReplica = true;
@@ -171,9 +171,9 @@ final class LogRepairAttempts {
             .map(image.brokers()::get)
             .filter(Objects::nonNull)
             .sorted(
-                Comparator.comparing((RegisteredBroker it) -> it.id() != lastSupplier)
-                    .thenComparing(it -> !it.eligible())
-                    .thenComparing(it -> it.id() == self))
+                Comparator.comparing((RegisteredBroker broker) -> broker.id() != lastSupplier)
+                    .thenComparing(broker -> !broker.eligible())
+                    .thenComparing(broker -> broker.id() == self))
             .toList();
   }
 
@@ -182,7 +182,7 @@ final class LogRepairAttempts {
       skipped = true;
       leaderLacksSkipped |= refusal != null;
       leaderCleanedSkipped |= refusal != null && refusal.cleaned();
-      mend(ReplacementBatches.NONE, now, out);
+      continueRepair(ReplacementBatches.NONE, now, out);
     } else {
       phase = Phase.FETCHING;
       dueAt = now + ANSWER_NANOS + pause.last();
@@ -198,7 +198,7 @@ final class LogRepairAttempts {
     ReplacementBatches batches = range.batchesIn(answer.batches());
     if (!batches.isEmpty()) {
       lastSupplier = answer.brokerId();
-      mend(batches, now, out);
+      continueRepair(batches, now, out);
     } else if (answer.brokerId() == sources.getFirst().id()) {
       if (answer.brokerId() == leader && !answer.batches().hasRemaining()) {
         refusal = answer;

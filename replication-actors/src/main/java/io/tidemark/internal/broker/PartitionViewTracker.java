@@ -25,10 +25,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Tracks which metadata each of this broker's replicas needs and has confirmed, and which replicas
- * must be removed. A pure core.
+ * Works out what a change of the cluster metadata means for a broker's replicas. Each affected replica is sent a {@link PartitionView}, which holds its leader, ISR and topic settings, until it confirms receipt. Replicas that are no longer assigned to the broker are listed for removal.
  *
- * <p>It looks only at partitions that have changed. Only a change of a broker concerns all of them.
+ * <p>A broker can have thousands of replicas, so only changed partitions are examined, unless a broker's registration or the state of a restore has changed.
  */
 final class PartitionViewTracker {
   /** Unconfirmed metadata is sent again after this time. */

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reports when a node is ready: it is in service and all of its replicas are in sync. A pure core.
+ * Produces the log lines that tell an operator when this node is ready, which means that it is registered, is not fenced, and has all its online replicas in sync. Afterwards, it reports when this node is fenced and when other nodes stop or return.
  */
 final class ReadinessReporter {
   /** Collects changes for this time, so that nodes that start together are reported together. */

@@ -24,15 +24,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Runs a {@link CoordinatorShard} on one partition of an internal topic, during one leader epoch. A
- * pure core. It first writes its own record. When that is committed, everything that earlier
- * coordinators have written is committed too. It reads all of that before it answers any request.
+ * Makes an in-memory state, such as a set of consumer groups, durable in one partition of an internal topic. An instance runs on the partition's leader for at most one leader epoch. The state and its rules are in a {@link CoordinatorShard}, and all I/O is returned as effects.
  *
- * <p>States: starting (writing its first record) → loading (reading) → active → stopped; it can
- * stop in any state. When the result of a write is unknown, it stops. The next coordinator, perhaps
- * on the same node, finds out the result by reading.
+ * <p>A new leader does not know which of its predecessors' records are committed. It therefore writes a record of its own first. Once that record is committed, so are all earlier ones, and the coordinator replays them before it accepts requests. If the outcome of a later write is unknown, the coordinator stops, and its successor learns the outcome by replaying the log.
  *
- * <p>Invariant: an answer is sent only after all facts in it are committed.
+ * <p>Invariant: a response is sent only after all state changes that it reflects are committed.
  *
  * @param <Q> type of requests
  * @param <A> type of answers
@@ -76,7 +72,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private final class Log implements CoordinatorLog<R> {
     @Override
     public void appendAll(Supplier<List<R>> records) {
-      unwritten.add(new Unwritten<>(deciding, records));
+      unwritten.add(new Unwritten<>(currentToken, records));
       enqueued++;
     }
 
@@ -84,14 +80,14 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     @SuppressWarnings("unchecked")
     public <T extends Response> void ask(Request<T> request, Consumer<T> answer) {
       long id = nextRequestId++;
-      long cause = deciding;
-      asked.put(id, response -> decide(cause, () -> answer.accept((T) response)));
+      long cause = currentToken;
+      responseHandlers.put(id, response -> decide(cause, () -> answer.accept((T) response)));
       afterCommit(() -> effects.add(new CoordinatorEffect.Ask<>(id, request)));
     }
 
     @Override
     public Runnable ofThisRequest(Runnable work) {
-      long cause = deciding;
+      long cause = currentToken;
       return () -> decide(cause, work);
     }
 
@@ -120,14 +116,14 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private final int epoch;
   private final CoordinatorSettings settings;
   private final Log log = new Log();
-  private final CoordinatorShard<Q, A, R> machine;
-  private final CoordinatorLogRewriter<R> rewrite;
-  private final Function<CoordinatorLog<R>, CoordinatorShard<Q, A, R>> shards;
+  private final CoordinatorShard<Q, A, R> shard;
+  private final CoordinatorLogRewriter<R> rewriter;
+  private final Function<CoordinatorLog<R>, CoordinatorShard<Q, A, R>> shardFactory;
   private final Deque<Unwritten<R>> unwritten = new ArrayDeque<>();
   private final Deque<Deferred> deferred = new ArrayDeque<>();
   private final Set<Long> unanswered = new LinkedHashSet<>();
   private List<CoordinatorEffect<A, R>> effects = new ArrayList<>();
-  private final Map<Long, Consumer<Response>> asked = new HashMap<>();
+  private final Map<Long, Consumer<Response>> responseHandlers = new HashMap<>();
   private long nextRequestId;
   private final Deque<NodeTag> fenced = new ArrayDeque<>();
   private Phase phase = Phase.STARTING;
@@ -141,7 +137,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private long countAt = Long.MIN_VALUE;
 
   /** The token of the request whose work runs now. An exception leaves it set. */
-  private long deciding = NO_REQUEST;
+  private long currentToken = NO_REQUEST;
 
   /** The token of the request behind each record in flight. */
   private final IdentityHashMap<R, Long> causes = new IdentityHashMap<>();
@@ -161,20 +157,22 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   public Coordinator(
       int epoch,
       CoordinatorSettings settings,
-      Function<CoordinatorLog<R>, CoordinatorShard<Q, A, R>> machine) {
+      Function<CoordinatorLog<R>, CoordinatorShard<Q, A, R>> shard) {
     this.epoch = epoch;
     this.settings = settings;
-    this.shards = machine;
-    this.machine = machine.apply(log);
-    this.rewrite = new CoordinatorLogRewriter<>(settings.rewriteBytes());
+    this.shardFactory = shard;
+    this.shard = shard.apply(log);
+    this.rewriter = new CoordinatorLogRewriter<>(settings.rewriteBytes());
   }
 
   public List<CoordinatorEffect<A, R>> start() {
-    inFlight.add(new InFlight<>(List.of(machine.started()), 0));
+    inFlight.add(new InFlight<>(List.of(shard.started()), 0));
     return List.of(new Append<>(inFlight.peek().records()));
   }
 
-  /** It closes the account when it stops. */
+  /**
+ * Charges the shard's heap usage to this account, which is closed when the coordinator stops.
+ */
   public void countIn(MemoryAccount account) {
     memory = account;
   }
@@ -198,8 +196,8 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     } else if (phase == Phase.ACTIVE) {
       oldest.records().forEach(causes::remove);
       committed = oldest.written();
-      oldest.records().forEach(rewrite::written);
-      rewrite.appended(baseOffset).ifPresent(offset -> effects.add(new DeleteBefore<>(offset)));
+      oldest.records().forEach(rewriter::written);
+      rewriter.appended(baseOffset).ifPresent(offset -> effects.add(new DeleteBefore<>(offset)));
     }
     return finish();
   }
@@ -229,16 +227,17 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
       return List.of();
     }
     for (StoredRecord<R> stored : records) {
+      // A record that was created for another epoch than its batch's is based on outdated state.
       if (stored.record().epoch() == stored.batchEpoch() && stored.offset() < firstOffset) {
-        rewrite.written(stored.record());
-        machine.load(stored.record());
+        rewriter.written(stored.record());
+        shard.load(stored.record());
       }
     }
     if (nextOffset <= firstOffset) {
       return List.of(new Read<>(nextOffset));
     }
     phase = Phase.ACTIVE;
-    machine.lead(firstOffset, now);
+    shard.lead(firstOffset, now);
     return finish();
   }
 
@@ -251,18 +250,18 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     } else if (phase != Phase.ACTIVE) {
       reply(
           token,
-          machine.refused(
+          shard.refused(
               ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
               "the coordinator is still reading its log; try again"));
     } else if (unanswered.size() >= settings.maxPendingReplies()) {
       String reason = "%s requests are already waiting for the coordinator's log; try again later";
       reply(
-          token, machine.refused(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(unanswered.size())));
+          token, shard.refused(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(unanswered.size())));
     } else {
       unanswered.add(token);
       decide(
           token,
-          () -> machine.on(request, answer -> log.afterCommit(() -> reply(token, answer)), now));
+          () -> shard.on(request, answer -> log.afterCommit(() -> reply(token, answer)), now));
     }
     return finish();
   }
@@ -270,29 +269,28 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   /** Handles the answer to a {@link CoordinatorEffect.Ask}. */
   public List<CoordinatorEffect<A, R>> answered(long requestId, Response response) {
     if (phase == Phase.ACTIVE) {
-      asked.remove(requestId).accept(response);
+      responseHandlers.remove(requestId).accept(response);
     }
     return finish();
   }
 
   private void decide(long token, Runnable work) {
-    long outer = deciding;
-    deciding = token;
+    long outer = currentToken;
+    currentToken = token;
     work.run();
-    deciding = outer;
+    currentToken = outer;
   }
 
   /** After an exception: the token of the request that has caused it; −1 for none. */
   long failedToken() {
-    return deciding;
+    return currentToken;
   }
 
   /**
-   * Encodes the records of an append. It also loads them into an empty shard, so that it throws if
-   * the next coordinator would. A log may begin at any record.
-   */
+ * Encodes the records of an append, and test-loads them into an empty shard. A record that cannot be loaded thus fails now, instead of preventing all later coordinators from starting. The shard is empty because, after a deletion, the log may begin at any record.
+ */
   Deque<byte[]> encode(List<R> records, Function<R, byte[]> encoder, Function<byte[], R> decoder) {
-    CoordinatorShard<Q, A, R> trial = shards.apply(new DryRunCoordinatorLog<>());
+    CoordinatorShard<Q, A, R> trial = shardFactory.apply(new DryRunCoordinatorLog<>());
     Deque<byte[]> encoded = new ArrayDeque<>();
     for (R record : records) {
       decide(
@@ -311,13 +309,13 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   }
 
   private A notCoordinator() {
-    return machine.refused(
+    return shard.refused(
         ErrorCode.NOT_COORDINATOR,
         "this broker is no longer the coordinator; find the new one, and try again");
   }
 
   void restoreChanged(TopicRestoreState restore) {
-    machine.restoreChanged(restore);
+    shard.restoreChanged(restore);
   }
 
   /** See {@link CoordinatorShard#nodeFenced}. While the log is loaded, the nodes are kept. */
@@ -329,7 +327,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
 
   /** Sets all existing topics by name. */
   public List<CoordinatorEffect<A, R>> topicsChanged(Map<String, TopicIdAndPartitionCount> topics) {
-    machine.topicsChanged(topics);
+    shard.topicsChanged(topics);
     return finish();
   }
 
@@ -339,15 +337,15 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   public List<CoordinatorEffect<A, R>> timePassed(long now, long wallClockMs) {
     if (memory != null && now >= countAt) {
       countAt = now + 1_000 * NANOS_PER_MS;
-      memory.set(machine.heapBytes());
-      machine.usedRatios().forEach(memory::report);
+      memory.set(shard.heapBytes());
+      shard.usedRatios().forEach(memory::report);
     }
     if (retryAt <= now && !inFlight.isEmpty()) {
       retryAt = Long.MAX_VALUE;
       effects.add(new Append<>(inFlight.peek().records()));
     }
     if (phase == Phase.ACTIVE) {
-      machine.timePassed(now, wallClockMs);
+      shard.timePassed(now, wallClockMs);
     }
     return finish();
   }
@@ -371,12 +369,12 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private List<CoordinatorEffect<A, R>> finish() {
     if (phase == Phase.ACTIVE) {
       while (!fenced.isEmpty()) {
-        machine.nodeFenced(fenced.poll());
+        shard.nodeFenced(fenced.poll());
       }
       while (!deferred.isEmpty() && deferred.peek().after() <= committed) {
         deferred.poll().action().run();
       }
-      if (inFlight.isEmpty() && !machine.pacesAppends()) {
+      if (inFlight.isEmpty() && !shard.pacesAppends()) {
         append();
       }
     }
@@ -386,22 +384,22 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   }
 
   private void append() {
-    rewrite.nextBatch(machine.keys());
+    rewriter.nextBatch(shard.keys());
     List<R> records = new ArrayList<>();
     // The rewrite gets half of each batch, so that it finishes under any load.
     int bytes = rewriteUpTo(settings.appendBytes() / 2, records);
     while (!unwritten.isEmpty()
-        && !rewrite.isWithinKey()
+        && !rewriter.isWithinKey()
         && bytes < settings.appendBytes()
         && records.size() < MAX_RECORDS) {
       Unwritten<R> next = unwritten.poll();
-      deciding = next.cause();
+      currentToken = next.cause();
       for (R record : next.records().get()) {
-        causes.put(record, deciding);
+        causes.put(record, currentToken);
         records.add(record);
         bytes += record.estimatedBytes();
       }
-      deciding = NO_REQUEST;
+      currentToken = NO_REQUEST;
       written++;
     }
     if (!records.isEmpty()) {
@@ -412,8 +410,8 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
 
   private int rewriteUpTo(int maxBytes, List<R> records) {
     int bytes = 0;
-    while (rewrite.hasNext() && bytes < maxBytes && records.size() < MAX_RECORDS / 2) {
-      R record = rewrite.next(machine::stateOf);
+    while (rewriter.hasNext() && bytes < maxBytes && records.size() < MAX_RECORDS / 2) {
+      R record = rewriter.next(shard::stateOf);
       if (record != null) {
         records.add(record);
         bytes += record.estimatedBytes();

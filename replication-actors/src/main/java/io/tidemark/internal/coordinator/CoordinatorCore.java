@@ -7,7 +7,11 @@ import io.tidemark.internal.protocol.Response;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The inputs of a pure core with coordinators. One actor runs each such core. */
+/**
+ * The deterministic logic that a {@code CoordinatorRuntimeActor} runs. The actor passes in requests, responses, cluster metadata and the time, and executes the returned effects.
+ *
+ * <p>This interface lets one actor class serve both {@code CoordinatorRuntime}, which manages consumer groups and transactions, and {@code Standby}, which runs one replica of a replicated state.
+ */
 public interface CoordinatorCore {
   /**
    * Sets the time of the next input.
@@ -35,7 +39,9 @@ public interface CoordinatorCore {
     return Long.MAX_VALUE;
   }
 
-  /** It may be called early. */
+  /**
+ * Does the work that is due by {@link #nextDeadline}. Calling it too early is harmless.
+ */
   default List<CoordinatorRuntimeEffect> deadlineReached() {
     return List.of();
   }

@@ -3,7 +3,9 @@ package io.tidemark.internal.coordinator;
 import io.tidemark.internal.protocol.Request;
 import java.util.List;
 
-/** An action that a {@code Coordinator} requests. */
+/**
+ * An action, such as appending records or replying to a client, that a {@code Coordinator} returns to its caller because it performs no I/O itself.
+ */
 public sealed interface CoordinatorEffect<A, R> {
 
   /**

@@ -8,19 +8,18 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 
 /**
- * Keeps a coordinator's log short by writing the state of each key again from time to time, because
- * the log is not compacted.
+ * Keeps a coordinator's log short, so that replaying it after a failover stays fast.
  *
- * <p>Invariant: the list contains every key with records before the cut-off offset. Therefore, the
- * list is created together with the batch at that offset. All records of keys that are created
- * later come after it.
+ * <p>The log is not compacted. Instead, when it has grown enough, the current state of every key (a group ID or transactional ID) is appended again, spread over several batches. Everything before the first of these batches, the cut-off offset, can then be deleted.
+ *
+ * <p>Invariant: every existing key with records before the cut-off offset is rewritten, because the keys are listed at the moment when the batch at that offset is built.
  */
 final class CoordinatorLogRewriter<R> {
-  private final long leastBytes;
-  private final Deque<String> left = new ArrayDeque<>();
+  private final long minBytes;
+  private final Deque<String> remainingKeys = new ArrayDeque<>();
 
   /** The records of one key may need more than one batch. */
-  private final Deque<R> ofKey = new ArrayDeque<>();
+  private final Deque<R> remainingRecordsOfKey = new ArrayDeque<>();
 
   /** Number of bytes since the last rewrite's cut-off. */
   private long written;
@@ -32,11 +31,11 @@ final class CoordinatorLogRewriter<R> {
   private long cutOff = -1;
 
   /**
-   * @param leastBytes minimum number of bytes between two rewrites
+   * @param minBytes minimum number of bytes between two rewrites
    */
-  CoordinatorLogRewriter(long leastBytes) {
-    this.leastBytes = leastBytes;
-    this.threshold = leastBytes;
+  CoordinatorLogRewriter(long minBytes) {
+    this.minBytes = minBytes;
+    this.threshold = minBytes;
   }
 
   void written(CoordinatorRecord record) {
@@ -52,25 +51,25 @@ final class CoordinatorLogRewriter<R> {
     if (!underWay && written >= threshold) {
       underWay = true;
       written = 0;
-      left.addAll(keys);
+      remainingKeys.addAll(keys);
     }
   }
 
   boolean hasNext() {
-    return !left.isEmpty() || isWithinKey();
+    return !remainingKeys.isEmpty() || isWithinKey();
   }
 
   /** Returns whether records of a key remain. No newer record may overtake them. */
   boolean isWithinKey() {
-    return !ofKey.isEmpty();
+    return !remainingRecordsOfKey.isEmpty();
   }
 
   /** The next record to write; null for a key without state. */
   R next(Function<String, List<R>> stateOf) {
-    if (ofKey.isEmpty()) {
-      ofKey.addAll(stateOf.apply(left.poll()));
+    if (remainingRecordsOfKey.isEmpty()) {
+      remainingRecordsOfKey.addAll(stateOf.apply(remainingKeys.poll()));
     }
-    return ofKey.poll();
+    return remainingRecordsOfKey.poll();
   }
 
   /**
@@ -91,7 +90,7 @@ final class CoordinatorLogRewriter<R> {
     long needed = cutOff;
     underWay = false;
     cutOff = -1;
-    threshold = Math.max(leastBytes, 2 * written);
+    threshold = Math.max(minBytes, 2 * written);
     return OptionalLong.of(needed);
   }
 }

@@ -33,8 +33,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Connects a {@link Coordinator} with the replica that stores its log. That replica is the leader
- * of the partition on the same node, so no message between them is lost.
+ * Turns the log reads and writes of one group or transaction {@link Coordinator} into fetch and produce requests, and feeds the results back. The requests go to the partition's leader on the same node, so they cannot be lost.
+ *
+ * <p>If the coordinator throws or the outcome of a write is unknown, its memory may no longer match its log. This class then stops it, and {@code CoordinatorSet} starts a replacement that replays the log.
  */
 final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
 
@@ -50,10 +51,10 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   private static final long FAULT_PAUSE_NANOS = 1_000_000_000;
 
   private final PartitionId id;
-  private final CoordinatorRequestSender calls;
+  private final CoordinatorRequestSender sender;
   private final CoordinatorKind<Q, A, R> kind;
   private final Coordinator<Q, A, R> core;
-  private final Map<Long, Consumer<A>> asks = new HashMap<>();
+  private final Map<Long, Consumer<A>> responseHandlers = new HashMap<>();
 
   private long nextToken;
 
@@ -64,10 +65,10 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   private long restartAt = Long.MIN_VALUE;
 
   CoordinatorPartition(
-      PartitionId id, int epoch, CoordinatorKind<Q, A, R> kind, CoordinatorRequestSender calls) {
+      PartitionId id, int epoch, CoordinatorKind<Q, A, R> kind, CoordinatorRequestSender sender) {
     this.id = id;
-    this.calls = calls;
-    this.core = kind.create(id, epoch, calls.maxBatchBytes(id));
+    this.sender = sender;
+    this.core = kind.create(id, epoch, sender.maxBatchBytes(id));
     this.kind = kind;
   }
 
@@ -80,7 +81,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   }
 
   void restoreChanged() {
-    core.restoreChanged(calls.image.backups().of(id.topicId()));
+    core.restoreChanged(sender.image.backups().of(id.topicId()));
   }
 
   void nodesFenced(List<NodeTag> nodes) {
@@ -96,7 +97,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   }
 
   boolean isDueForRestart() {
-    return stopped && calls.now >= restartAt;
+    return stopped && sender.now >= restartAt;
   }
 
   void stop() {
@@ -110,16 +111,16 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
 
   void asked(Q request, Consumer<A> answer) {
     long token = nextToken++;
-    asks.put(token, answer);
-    run(() -> core.on(token, request, calls.now));
+    responseHandlers.put(token, answer);
+    run(() -> core.on(token, request, sender.now));
   }
 
   void timePassed() {
-    if (calls.now >= readAgainAt) {
+    if (sender.now >= readAgainAt) {
       readAgainAt = Long.MAX_VALUE;
       read(readFrom);
     }
-    run(() -> core.timePassed(calls.now, kind.believes(calls.time) ? calls.time.earliestMs() : -1));
+    run(() -> core.timePassed(sender.now, kind.believes(sender.time) ? sender.time.earliestMs() : -1));
   }
 
   private void produced(ProduceResponse response, Deque<byte[]> rest, long firstOffset) {
@@ -133,16 +134,16 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     } else if ((response.error() == ErrorCode.NOT_ENOUGH_REPLICAS && firstOffset < 0)
         || core.isStarting()) {
       // Either nothing was written, or a second write does no harm.
-      core.appendRefused(calls.now);
+      core.appendRefused(sender.now);
     } else {
       if (response.error() == ErrorCode.MESSAGE_TOO_LARGE) {
-        calls.report(
+        sender.report(
             true,
             "Coordinator for %s-%s cannot write a record of more than %s bytes, and restarts; on all nodes, set"
                 + " akka.remote.artery.advanced.maximum-frame-size and maximum-large-frame-size to 2 MiB",
             kind.topic(),
             id.partition(),
-            calls.maxBatchBytes(id));
+            sender.maxBatchBytes(id));
       }
       stop();
     }
@@ -152,16 +153,16 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     if (response.error() == ErrorCode.NONE) {
       read(response.offset());
     } else {
-      readAgainAt = calls.now + RETRY_NANOS;
+      readAgainAt = sender.now + RETRY_NANOS;
     }
   }
 
   private void fetched(FetchResponse response) {
     ErrorCode error = response.error();
     if (error == ErrorCode.NONE) {
-      taken(response.records(), response.highWatermark());
+      loadBatches(response.records(), response.highWatermark());
     } else if (error.isRetriable()) {
-      readAgainAt = calls.now + RETRY_NANOS;
+      readAgainAt = sender.now + RETRY_NANOS;
     } else if (error == ErrorCode.OFFSET_OUT_OF_RANGE) {
       stop();
     } else {
@@ -175,7 +176,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
    */
   private void waitUnreadable(Object reason) {
     if (!unreadable) {
-      calls.report(
+      sender.report(
           true,
           "Coordinator for %s-%s cannot start in epoch %s, and retries every 5 s: its"
               + " log cannot be read: %s",
@@ -185,10 +186,10 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
           reason);
     }
     unreadable = true;
-    readAgainAt = calls.now + UNREADABLE_RETRY_NANOS;
+    readAgainAt = sender.now + UNREADABLE_RETRY_NANOS;
   }
 
-  private void taken(ByteBuffer batches, long highWatermark) {
+  private void loadBatches(ByteBuffer batches, long highWatermark) {
     List<StoredRecord<R>> records = new ArrayList<>();
     long next = readFrom;
     try {
@@ -213,7 +214,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     }
     unreadable = false;
     long end = next;
-    run(() -> core.read(records, end, calls.now));
+    run(() -> core.read(records, end, sender.now));
   }
 
   private StoredRecord<R> stored(Record record, int batchEpoch) {
@@ -238,19 +239,19 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
    * log. The request that has caused the exception fails, and all others are retried.
    */
   private void failed(RuntimeException cause) {
-    calls.fault(kind.topic(), cause);
+    sender.fault(kind.topic(), cause);
     stopped = true;
     core.stop();
-    Consumer<A> culprit = asks.remove(core.failedToken());
+    Consumer<A> culprit = responseHandlers.remove(core.failedToken());
     if (culprit == null) {
-      restartAt = calls.now + FAULT_PAUSE_NANOS;
+      restartAt = sender.now + FAULT_PAUSE_NANOS;
     } else {
       culprit.accept(
           kind.refused(UnexpectedServerError.ERROR, UnexpectedServerError.reasonOf(cause)));
     }
     A retry = kind.refused(ErrorCode.NOT_COORDINATOR, "the coordinator restarts; try again");
-    asks.values().forEach(it -> it.accept(retry));
-    asks.clear();
+    responseHandlers.values().forEach(handler -> handler.accept(retry));
+    responseHandlers.clear();
   }
 
   private void perform(List<CoordinatorEffect<A, R>> effects) {
@@ -260,13 +261,13 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
       } else if (effect instanceof CoordinatorEffect.Read<A, R> read) {
         read(read.offset());
       } else if (effect instanceof CoordinatorEffect.Reply<A, R> reply) {
-        asks.remove(reply.token()).accept(reply.response());
+        responseHandlers.remove(reply.token()).accept(reply.response());
       } else if (effect instanceof CoordinatorEffect.DeleteBefore<A, R> delete) {
         ask(new DeleteRecordsRequest(id, core.epoch(), delete.offset()), deleted -> {});
       } else if (effect instanceof CoordinatorEffect.Ask<A, R> ask) {
-        calls.ask(ask.request(), response -> run(() -> core.answered(ask.requestId(), response)));
+        sender.ask(ask.request(), response -> run(() -> core.answered(ask.requestId(), response)));
       } else if (effect instanceof CoordinatorEffect.Warn<A, R> warn) {
-        calls.report(true, "%s", warn.message());
+        sender.report(true, "%s", warn.message());
       } else {
         throw new IllegalArgumentException("unknown effect " + effect);
       }
@@ -280,9 +281,9 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
    */
   private void append(Deque<byte[]> records, long firstOffset) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
-    int room = calls.maxBatchBytes(id) - RECORD_OVERHEAD_BYTES;
+    int room = sender.maxBatchBytes(id) - RECORD_OVERHEAD_BYTES;
     do {
-      batch.append(calls.time.earliestMs(), null, ByteBuffer.wrap(records.remove()), List.of());
+      batch.append(sender.time.earliestMs(), null, ByteBuffer.wrap(records.remove()), List.of());
     } while (!records.isEmpty() && batch.estimatedBytes() + records.peek().length <= room);
     ask(
         new ProduceRequest(id, core.epoch(), Acks.ALL, batch.build(0, -1)),
@@ -301,7 +302,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   }
 
   private <T extends ReplicaResponse> void ask(ReplicaRequest<T> request, Consumer<T> answer) {
-    calls.askLog(
+    sender.askLog(
         request,
         response -> {
           if (!stopped) {

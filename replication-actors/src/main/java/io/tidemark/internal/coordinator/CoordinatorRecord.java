@@ -1,6 +1,8 @@
 package io.tidemark.internal.coordinator;
 
-/** A record in the log of a {@code CoordinatorShard}. */
+/**
+ * A state change that a coordinator stores in its partition of an internal topic, so that its successor can rebuild the state after a failover.
+ */
 public interface CoordinatorRecord {
   /**
    * The leader epoch for which the record was created. It is ignored in a batch of another epoch.

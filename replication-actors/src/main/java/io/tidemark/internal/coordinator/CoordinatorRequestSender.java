@@ -25,11 +25,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The requests that a broker's coordinators send. It finds their receivers, and gives each request
- * exactly one answer, never before the call has returned.
+ * Sends requests to partition leaders and the controller on behalf of a broker's coordinators or of a replicated state, and matches the responses to callbacks. It also holds the current time and cluster metadata for them, and collects the effects that their actor will execute.
  *
- * <p>A request without an answer is repeated with the same ID, so the answer to any attempt counts.
- * Each attempt may wait for a write of its own: with a slow disk, the latest is always unanswered.
+ * <p>Each request gets exactly one response, possibly a timeout, and never before the sending method has returned. Retries keep the request ID, so a response to any attempt counts. Otherwise a receiver whose disk is slower than the retry interval would always respond too late.
  */
 public final class CoordinatorRequestSender {
   private static final long REPEAT_NANOS = 1_000_000_000;
@@ -42,7 +40,9 @@ public final class CoordinatorRequestSender {
   private record PendingRequest(
       Request<?> request, Consumer<Response> answer, PartitionState leader) {}
 
-  /** Such work may never answer, so the table of calls has no entry for it. */
+  /**
+ * The request ID for work from {@link #launch}, which may never finish and so is not tracked.
+ */
   private static final long LAUNCHED = Long.MIN_VALUE;
 
   public final int self;
@@ -54,7 +54,7 @@ public final class CoordinatorRequestSender {
   public LongSupplier sinceInput = () -> 0;
 
   private final List<CoordinatorKind<?, ?, ?>> kinds;
-  private final InFlightRequests<PendingRequest> calls;
+  private final InFlightRequests<PendingRequest> inFlight;
   private List<CoordinatorRuntimeEffect> effects = new ArrayList<>();
 
   public CoordinatorRequestSender(
@@ -62,19 +62,19 @@ public final class CoordinatorRequestSender {
     this.self = self;
     this.kinds = List.copyOf(kinds);
     // A call to the log cannot be refused. The callers limit the requests that cause calls.
-    this.calls = new InFlightRequests<>(new RequestIdGenerator(firstRequestId), Integer.MAX_VALUE);
+    this.inFlight = new InFlightRequests<>(new RequestIdGenerator(firstRequestId), Integer.MAX_VALUE);
   }
 
   /** Asks the replica that stores a coordinator's log. No message to it is lost. */
   public <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
-    long id = calls.add(new PendingRequest(request, ofAny(answer), null), NEVER).id();
+    long id = inFlight.add(new PendingRequest(request, ofAny(answer), null), NEVER).id();
     effects.add(new CoordinatorRuntimeEffect.Send(id, self, request));
   }
 
   /** Asks one broker's replica, whether it leads or not. A lost message ends in a time-out. */
   public <A extends ReplicaResponse> void askOnce(
       int broker, ReplicaRequest<A> request, Consumer<A> answer) {
-    long id = calls.add(new PendingRequest(request, ofAny(answer), null), now + TIMEOUT_NANOS).id();
+    long id = inFlight.add(new PendingRequest(request, ofAny(answer), null), now + TIMEOUT_NANOS).id();
     effects.add(new CoordinatorRuntimeEffect.Send(id, broker, request));
   }
 
@@ -83,16 +83,16 @@ public final class CoordinatorRequestSender {
    */
   public <A extends Response> void ask(Request<A> request, Consumer<A> answer) {
     if (request instanceof ControllerRequest) {
-      send(calls.add(new PendingRequest(request, ofAny(answer), null), now + TIMEOUT_NANOS));
+      send(inFlight.add(new PendingRequest(request, ofAny(answer), null), now + TIMEOUT_NANOS));
       return;
     }
     ReplicaRequest<?> addressed =
         request instanceof ReplicaRequest<?> direct ? direct : toCoordinator(request);
     PartitionState state = addressed == null ? null : image.partition(addressed.partition());
     if (state == null || state.leader() == PartitionState.NO_LEADER) {
-      calls.add(new PendingRequest(request, ofAny(answer), null), now);
+      inFlight.add(new PendingRequest(request, ofAny(answer), null), now);
     } else {
-      send(calls.add(new PendingRequest(addressed, ofAny(answer), state), now + TIMEOUT_NANOS));
+      send(inFlight.add(new PendingRequest(addressed, ofAny(answer), state), now + TIMEOUT_NANOS));
     }
   }
 
@@ -128,7 +128,7 @@ public final class CoordinatorRequestSender {
       ((Runnable) ((Offloaded) response).result()).run();
       return;
     }
-    Entry<PendingRequest> call = calls.remove(requestId);
+    Entry<PendingRequest> call = inFlight.remove(requestId);
     if (call != null) {
       call.value().answer().accept(response);
     }
@@ -136,7 +136,7 @@ public final class CoordinatorRequestSender {
 
   /** Ends the calls whose time is up or whose receiver no longer leads, and repeats late ones. */
   public void failLostCalls() {
-    calls.forEach(
+    inFlight.forEach(
         call -> {
           if (now >= call.deadline() || hasMoved(call.value())) {
             fail(call);
@@ -160,14 +160,14 @@ public final class CoordinatorRequestSender {
   }
 
   void failAll() {
-    calls.forEach(this::fail);
+    inFlight.forEach(this::fail);
   }
 
   /** Runs work on another thread. Its result comes back like an answer. */
   @SuppressWarnings("unchecked")
   public <T> void offload(Supplier<T> work, Consumer<T> then) {
     Consumer<Response> answer = done -> then.accept((T) ((Offloaded) done).result());
-    long id = calls.add(new PendingRequest(null, answer, null), NEVER).id();
+    long id = inFlight.add(new PendingRequest(null, answer, null), NEVER).id();
     effects.add(new CoordinatorRuntimeEffect.Offload(id, () -> new Offloaded(work.get())));
   }
 
@@ -180,7 +180,7 @@ public final class CoordinatorRequestSender {
 
   /** Continues after the inputs that already wait. */
   public void yieldThen(Runnable then) {
-    long id = calls.add(new PendingRequest(null, done -> then.run(), null), NEVER).id();
+    long id = inFlight.add(new PendingRequest(null, done -> then.run(), null), NEVER).id();
     effects.add(new CoordinatorRuntimeEffect.Yield(id, new Offloaded(null)));
   }
 
@@ -213,7 +213,7 @@ public final class CoordinatorRequestSender {
   }
 
   boolean isIdle() {
-    return calls.isEmpty();
+    return inFlight.isEmpty();
   }
 
   public List<CoordinatorRuntimeEffect> takeEffects() {

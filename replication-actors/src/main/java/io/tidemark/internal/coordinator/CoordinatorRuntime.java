@@ -10,11 +10,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** The coordinators of all kinds on one broker, as a pure core. */
+/**
+ * Runs all group and transaction coordinators of one broker. It starts and stops them as the broker gains and loses the leadership of their internal topics' partitions, and routes each request to the responsible coordinator. All I/O is returned as effects, so the same code runs in an actor and in the simulator.
+ */
 public final class CoordinatorRuntime implements CoordinatorCore {
   private static final int TICK_MS = 50;
 
-  private final CoordinatorRequestSender calls;
+  private final CoordinatorRequestSender sender;
   private final List<CoordinatorKind<?, ?, ?>> kinds;
   private final List<CoordinatorSet<?, ?, ?>> sets = new ArrayList<>();
 
@@ -34,14 +36,14 @@ public final class CoordinatorRuntime implements CoordinatorCore {
       throw new IllegalArgumentException("each kind of coordinator needs its own topic: " + topics);
     }
     this.kinds = List.copyOf(kinds);
-    this.calls = new CoordinatorRequestSender(self, kinds, firstRequestId);
-    kinds.forEach(kind -> sets.add(new CoordinatorSet<>(kind, calls, memory)));
+    this.sender = new CoordinatorRequestSender(self, kinds, firstRequestId);
+    kinds.forEach(kind -> sets.add(new CoordinatorSet<>(kind, sender, memory)));
   }
 
   @Override
   public CoordinatorRuntime at(long now, AgreedTime time) {
-    calls.now = now;
-    calls.time = time;
+    sender.now = now;
+    sender.time = time;
     return this;
   }
 
@@ -51,13 +53,13 @@ public final class CoordinatorRuntime implements CoordinatorCore {
    */
   @Override
   public List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image) {
-    MetadataImage before = calls.image;
+    MetadataImage before = sender.image;
     if (image.nextOffset() >= before.nextOffset()) {
-      calls.image = image;
+      sender.image = image;
       sets.forEach(set -> set.imageChanged(before));
-      calls.failLostCalls();
+      sender.failLostCalls();
     }
-    return calls.takeEffects();
+    return sender.takeEffects();
   }
 
   /**
@@ -71,27 +73,27 @@ public final class CoordinatorRuntime implements CoordinatorCore {
   public List<CoordinatorRuntimeEffect> asked(Request<?> request, Consumer<Response> answer) {
     for (CoordinatorSet<?, ?, ?> set : sets) {
       if (set.offer(request, answer)) {
-        return calls.takeEffects();
+        return sender.takeEffects();
       }
     }
     if (kinds.stream().allMatch(kind -> kind.addressing(request).isEmpty())) {
       throw new IllegalArgumentException("no coordinator handles " + request);
     }
-    calls.ask(request, answer::accept);
-    return calls.takeEffects();
+    sender.ask(request, answer::accept);
+    return sender.takeEffects();
   }
 
   @Override
   public List<CoordinatorRuntimeEffect> answered(long requestId, Response response) {
-    calls.answered(requestId, response);
-    return calls.takeEffects();
+    sender.answered(requestId, response);
+    return sender.takeEffects();
   }
 
   @Override
   public List<CoordinatorRuntimeEffect> timePassed() {
-    calls.failLostCalls();
+    sender.failLostCalls();
     sets.forEach(CoordinatorSet::timePassed);
-    return calls.takeEffects();
+    return sender.takeEffects();
   }
 
   @Override
@@ -100,13 +102,13 @@ public final class CoordinatorRuntime implements CoordinatorCore {
   }
 
   public boolean isIdle() {
-    return calls.isIdle() && sets.stream().allMatch(CoordinatorSet::isIdle);
+    return sender.isIdle() && sets.stream().allMatch(CoordinatorSet::isIdle);
   }
 
   /** Refuses the requests that wait for this broker's coordinators, or for others through it. */
   @Override
   public void stop() {
     sets.forEach(CoordinatorSet::stop);
-    calls.failAll();
+    sender.failAll();
   }
 }

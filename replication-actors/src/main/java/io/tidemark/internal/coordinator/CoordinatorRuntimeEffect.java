@@ -7,7 +7,9 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** An action that {@code CoordinatorRuntime} requests. */
+/**
+ * An action, such as sending a request or running blocking work, that {@code CoordinatorRuntimeActor} executes for the coordinators or the replicated state that it hosts, which perform no I/O themselves.
+ */
 public sealed interface CoordinatorRuntimeEffect {
   /**
    * Sends a request to a replica. One on this broker takes it as an internal request, and always

@@ -19,76 +19,75 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * A broker's coordinators of one kind. There is one for each partition of its topic that the broker
- * leads, and a new one for each leader epoch.
+ * Starts and stops a broker's coordinators of one kind (consumer groups or transactions) as the cluster metadata changes. One coordinator runs for each partition of the kind's internal topic that this broker leads. Each leader epoch gets a new coordinator, because another broker may have changed the state in between.
  */
 final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
   private final CoordinatorKind<Q, A, R> kind;
-  private final CoordinatorRequestSender calls;
+  private final CoordinatorRequestSender sender;
   private final MemoryBudget memory;
-  private final Map<Integer, CoordinatorPartition<Q, A, R>> led = new TreeMap<>();
+  private final Map<Integer, CoordinatorPartition<Q, A, R>> coordinators = new TreeMap<>();
 
   CoordinatorSet(
-      CoordinatorKind<Q, A, R> kind, CoordinatorRequestSender calls, MemoryBudget memory) {
+      CoordinatorKind<Q, A, R> kind, CoordinatorRequestSender sender, MemoryBudget memory) {
     this.memory = memory;
     this.kind = kind;
-    this.calls = calls;
+    this.sender = sender;
   }
 
   void imageChanged(MetadataImage before) {
-    TopicImage topic = calls.image.topicsByName().get(kind.topic());
+    TopicImage topic = sender.image.topicsByName().get(kind.topic());
     if (topic == null) {
       stop();
       return;
     }
     for (int i = 0; i < topic.partitions(); i++) {
       PartitionId id = new PartitionId(topic.id(), i);
-      PartitionState state = calls.image.partition(id);
-      boolean leads = state.leader() == calls.self;
-      if (led.containsKey(i) && (!leads || led.get(i).epoch() != state.leaderEpoch())) {
-        led.remove(i).stop();
+      PartitionState state = sender.image.partition(id);
+      boolean leads = state.leader() == sender.self;
+      if (coordinators.containsKey(i) && (!leads || coordinators.get(i).epoch() != state.leaderEpoch())) {
+        coordinators.remove(i).stop();
       }
-      if (leads && !led.containsKey(i)) {
+      if (leads && !coordinators.containsKey(i)) {
         start(id, state.leaderEpoch());
       }
     }
-    led.values().forEach(CoordinatorPartition::restoreChanged);
-    if (!led.isEmpty() && before.brokers() != calls.image.brokers()) {
-      List<NodeTag> fenced = tagsOf(before, it -> !it.fenced() && hasEnded(it));
-      led.values().forEach(replica -> replica.nodesFenced(fenced));
+    coordinators.values().forEach(CoordinatorPartition::restoreChanged);
+    if (!coordinators.isEmpty() && before.brokers() != sender.image.brokers()) {
+      List<NodeTag> fenced = tagsOf(before, broker -> !broker.fenced() && hasEnded(broker));
+      coordinators.values().forEach(coordinator -> coordinator.nodesFenced(fenced));
     }
-    if (!led.isEmpty() && before.topicsByName() != calls.image.topicsByName()) {
+    if (!coordinators.isEmpty() && before.topicsByName() != sender.image.topicsByName()) {
       Map<String, TopicIdAndPartitionCount> topics = topics();
-      led.values().forEach(replica -> replica.topicsChanged(topics));
+      coordinators.values().forEach(coordinator -> coordinator.topicsChanged(topics));
     }
   }
 
   private void start(PartitionId id, int epoch) {
-    CoordinatorPartition<Q, A, R> replica = new CoordinatorPartition<>(id, epoch, kind, calls);
-    led.put(id.partition(), replica);
-    replica.topicsChanged(topics());
-    replica.start(memory);
-    replica.nodesFenced(tagsOf(calls.image, RegisteredBroker::fenced));
+    CoordinatorPartition<Q, A, R> coordinator = new CoordinatorPartition<>(id, epoch, kind, sender);
+    coordinators.put(id.partition(), coordinator);
+    coordinator.topicsChanged(topics());
+    coordinator.start(memory);
+    coordinator.nodesFenced(tagsOf(sender.image, RegisteredBroker::fenced));
   }
 
   /** One new image may contain both the fencing of a broker and its restart. */
   private boolean hasEnded(RegisteredBroker earlier) {
-    RegisteredBroker current = calls.image.brokers().get(earlier.id());
+    RegisteredBroker current = sender.image.brokers().get(earlier.id());
     return current == null || current.fenced() || current.epoch() != earlier.epoch();
   }
 
   /** A replaced broker stays fenced, while its successor may run at the same address. */
   private static List<NodeTag> tagsOf(MetadataImage image, Predicate<RegisteredBroker> isGone) {
     Set<String> addresses = new TreeSet<>();
-    image.brokers().values().stream().filter(isGone).forEach(it -> addresses.add(it.address()));
+    image.brokers().values().stream().filter(isGone).forEach(broker -> addresses.add(broker.address()));
     image.brokers().values().stream()
-        .filter(it -> !it.fenced() && !isGone.test(it))
-        .forEach(it -> addresses.remove(it.address()));
+        .filter(broker -> !broker.fenced() && !isGone.test(broker))
+        .forEach(broker -> addresses.remove(broker.address()));
     return addresses.stream().map(NodeTag::of).toList();
   }
 
   private Map<String, TopicIdAndPartitionCount> topics() {
-    return new OtherTopicsView(calls.image.topicsByName(), kind.topic());
+    return new OtherTopicsView(sender.image.topicsByName(), kind.topic());
   }
 
   /** Returns whether the request is for this kind, which then answers it. */
@@ -97,15 +96,15 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
   }
 
   private void asked(Q request, Consumer<A> answer) {
-    TopicImage topic = calls.image.topicsByName().get(kind.topic());
-    CoordinatorPartition<Q, A, R> replica =
-        topic == null ? null : led.get(kind.partitionOf(request, topic.partitions()));
-    if (replica == null) {
+    TopicImage topic = sender.image.topicsByName().get(kind.topic());
+    CoordinatorPartition<Q, A, R> coordinator =
+        topic == null ? null : coordinators.get(kind.partitionOf(request, topic.partitions()));
+    if (coordinator == null) {
       String reason =
           "broker %s is not the coordinator for this id; find the new one, and try again";
-      answer.accept(kind.refused(ErrorCode.NOT_COORDINATOR, reason.formatted(calls.self)));
+      answer.accept(kind.refused(ErrorCode.NOT_COORDINATOR, reason.formatted(sender.self)));
     } else {
-      replica.asked(request, answer);
+      coordinator.asked(request, answer);
     }
   }
 
@@ -114,28 +113,28 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
    * writes by reading the log.
    */
   void timePassed() {
-    for (CoordinatorPartition<Q, A, R> replica : List.copyOf(led.values())) {
-      if (replica.isDueForRestart()) {
+    for (CoordinatorPartition<Q, A, R> coordinator : List.copyOf(coordinators.values())) {
+      if (coordinator.isDueForRestart()) {
         // No warning, because an orderly stop also causes this by failing a write in flight.
-        calls.report(
+        sender.report(
             false,
             "Coordinator for %s-%s restarted in epoch %s",
             kind.topic(),
-            replica.id().partition(),
-            replica.epoch());
-        start(replica.id(), replica.epoch());
+            coordinator.id().partition(),
+            coordinator.epoch());
+        start(coordinator.id(), coordinator.epoch());
       } else {
-        replica.timePassed();
+        coordinator.timePassed();
       }
     }
   }
 
   boolean isIdle() {
-    return led.isEmpty();
+    return coordinators.isEmpty();
   }
 
   void stop() {
-    led.values().forEach(CoordinatorPartition::stop);
-    led.clear();
+    coordinators.values().forEach(CoordinatorPartition::stop);
+    coordinators.clear();
   }
 }

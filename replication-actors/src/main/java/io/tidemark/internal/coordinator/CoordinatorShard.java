@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The state and the rules of a coordinator. It changes its state at once, and appends a record of
- * the change to its {@link CoordinatorLog}. The {@code Coordinator} holds back all answers until
- * that record is committed.
+ * The in-memory state and request handling for one partition of an internal topic, for example all consumer groups whose IDs map to that partition.
+ *
+ * <p>An implementation does not have to deal with replication. It changes its state immediately and appends a record of the change to its {@code CoordinatorLog}. The enclosing {@code Coordinator} delays responses until that record is committed, and replays the records into a new shard after a failover.
  *
  * @param <Q> type of requests
  * @param <A> type of answers
@@ -62,7 +62,9 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
     return 0;
   }
 
-  /** If so, its owner starts each append with {@link Coordinator#appendNext}, and repeats it. */
+  /**
+ * Returns true if the coordinator's owner starts appends with {@code Coordinator.appendNext} and retries them itself. Several appends can then be in flight.
+ */
   default boolean pacesAppends() {
     return false;
   }

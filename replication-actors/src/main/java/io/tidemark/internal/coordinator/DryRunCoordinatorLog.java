@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** The log of a shard that only loads records on trial. */
+/**
+ * A coordinator log that discards everything. Before {@code Coordinator} writes records, it checks that they can be replayed by loading them into a throwaway state, which gets this log so that the check has no side effects.
+ */
 final class DryRunCoordinatorLog<R> implements CoordinatorLog<R> {
   @Override
   public void appendAll(Supplier<List<R>> records) {}

@@ -6,8 +6,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Counts a coordinator's groups or transactional ids by the number of their principal. A principal
- * gets at most half of the room that the others leave, so it can never lock them out.
+ * Prevents one principal (an authenticated user) from using up all the consumer groups or transactional IDs that a coordinator can hold. A principal may use half of the capacity that the others leave. For example, with a limit of 10,000 groups, of which others use 2,000, it can create 4,000.
  */
 public final class PrincipalLimits {
   private final Map<String, Integer> principals = new HashMap<>();

@@ -11,12 +11,14 @@ import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /**
- * Decides when a starting node has loaded its states, so that the next node may stop. A standby
- * must reach the end that its log had when it was first seen in sync. Its high watermark would not
- * do, because that is too low for a moment after a start.
+ * Decides when a starting node has rebuilt its state machines and journal state from its logs. A rolling restart must wait for this, or it would stop the next node before this one can take over.
+ *
+ * <p>Each partition must be applied up to the log end offset that it had when its replica was first seen in sync. The high watermark is no suitable target, because it is briefly too low after a start. A partition that makes no progress stops counting after a timeout.
  */
 public final class InitialLoadTracker {
-  /** For the types of the node's last run. The application may start them late, or never again. */
+  /**
+ * How long to wait for state machine types that ran here before the restart. The application may initialize them late, or never again.
+ */
   static final long START_NANOS = 10_000_000_000L;
 
   /** One unreadable log must not keep all nodes of an application out of service. */
@@ -67,7 +69,9 @@ public final class InitialLoadTracker {
     return image.hosting(topic.name()).hosts().stream().anyMatch(it -> it.brokerId() == self);
   }
 
-  /** Otherwise it needs other nodes, which may start only when this one is ready. */
+  /**
+ * Returns whether the partition can load now. If it needs more replicas, waiting could deadlock, because their nodes may start only when this node is ready.
+ */
   private boolean canLoad(TopicImage topic, PartitionState state) {
     return state.isr().contains(self)
         && state.isr().size() >= topic.config().minIsr(state.replicationFactor());

@@ -28,10 +28,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A {@link ReplicatedState} with the committed records of its replica up to an offset. It fetches
- * them from that replica (M1), except while its own leader passes them on.
+ * Applies a partition's committed records, in order, to the in-memory {@link ReplicatedState} of one replica. On a follower it fetches them from the local log. On the leader, {@code StandbyLeader} passes them in as they are committed (M1).
  *
- * <p>Invariant: when it is complete, the state is that of the uncleaned log at that offset (M11).
+ * <p>Compaction removes records that later ones replace, so a partly replayed log can yield a state that never existed. The state therefore counts as complete only beyond the compacted range. It is discarded and rebuilt after an unclean election, or if compaction removed tombstones that it had not applied.
+ *
+ * <p>Invariant: a complete state equals the result of applying the uncompacted log up to the same offset (M11).
  */
 final class LogApplier implements ReplicatedStateContext {
   private static final int FETCH_BYTES = 1 << 20;
@@ -48,7 +49,7 @@ final class LogApplier implements ReplicatedStateContext {
   final MemoryAccount sessionMemory;
   final StateExceptionGuard guarded;
   private final PartitionId partition;
-  private final CoordinatorRequestSender calls;
+  private final CoordinatorRequestSender sender;
   private final boolean isReload;
   private final Supplier<String> diskFull;
   private final MemoryBudget memory;
@@ -77,19 +78,19 @@ final class LogApplier implements ReplicatedStateContext {
 
   LogApplier(
       PartitionId partition,
-      CoordinatorRequestSender calls,
+      CoordinatorRequestSender sender,
       Function<ReplicatedStateContext, ReplicatedState> create,
       Supplier<String> diskFull,
       MemoryBudget memory,
       boolean isReload) {
     this.partition = partition;
-    this.calls = calls;
+    this.sender = sender;
     this.isReload = isReload;
     this.diskFull = diskFull;
     this.memory = memory;
     this.sessionMemory = memory(MemoryCategory.SESSIONS);
     this.fetchMemory = memory(MemoryCategory.READS);
-    runtime.uncleanEpoch = calls.image.partition(partition).uncleanEpoch();
+    runtime.uncleanEpoch = sender.image.partition(partition).uncleanEpoch();
     imageChanged();
     this.state = create.apply(this);
     this.guarded = new StateExceptionGuard(state, this::fault);
@@ -105,11 +106,11 @@ final class LogApplier implements ReplicatedStateContext {
   void setLeading(boolean isLeading) {
     leads = isLeading;
     caughtUp |= isLeading;
-    caughtUpAt = calls.now;
+    caughtUpAt = sender.now;
   }
 
   void follow() {
-    if (!fetching && !leads && calls.now >= fetchAt) {
+    if (!fetching && !leads && sender.now >= fetchAt) {
       fetching = true;
       int waitMs = caughtUp ? FETCH_WAIT_MS : 0;
       // After a start, all partitions of the node load at once.
@@ -121,8 +122,8 @@ final class LogApplier implements ReplicatedStateContext {
 
   void imageChanged() {
     // The last quarter of a batch is for the smaller groups before a large command.
-    maxBytes = calls.maxBatchBytes(partition) / 4 * 3;
-    if (calls.image.partition(partition).uncleanEpoch() != runtime.uncleanEpoch) {
+    maxBytes = sender.maxBatchBytes(partition) / 4 * 3;
+    if (sender.image.partition(partition).uncleanEpoch() != runtime.uncleanEpoch) {
       discard("an unclean election may have removed records that it had applied");
     }
     retryNow();
@@ -141,19 +142,19 @@ final class LogApplier implements ReplicatedStateContext {
       return;
     }
     if (error == ErrorCode.NONE) {
-      take(response);
+      applyFetched(response);
     } else if (error == ErrorCode.OFFSET_OUT_OF_RANGE && isUnverifiedCheckpoint) {
       discard("its checkpoint is ahead of the log");
     } else if (error.isRetriable() || error == ErrorCode.OFFSET_OUT_OF_RANGE) {
-      // The second one lasts while the replica copies its leader's log again.
+      // OFFSET_OUT_OF_RANGE is temporary while the replica copies its leader's log again.
       caughtUp &= error.isRetriable();
-      fetchAt = calls.now + 1;
+      fetchAt = sender.now + 1;
     } else {
       waitUnreadable(error);
     }
   }
 
-  private void take(FetchResponse response) {
+  private void applyFetched(FetchResponse response) {
     FetchResponse.Cleaned cleaned = response.cleaned();
     if (cleaned.tombstonesRemovedBelow() > Math.max(applied, leastRemovedBelow)) {
       discard("the cleaner has removed deletions that it had not applied");
@@ -178,12 +179,12 @@ final class LogApplier implements ReplicatedStateContext {
       completeAt = Math.max(completeAt, cleaned.highWatermark());
       state.afterApply();
     } else if (applied < response.highWatermark()) {
-      fetchAt = Math.max(fetchAt, calls.now + 1);
+      fetchAt = Math.max(fetchAt, sender.now + 1);
     }
     if (applied >= response.highWatermark()) {
       caughtUp = true;
-      caughtUpAt = calls.now;
-    } else if (calls.now - caughtUpAt > BEHIND_NANOS + FETCH_WAIT_MS * 1_000_000L) {
+      caughtUpAt = sender.now;
+    } else if (sender.now - caughtUpAt > BEHIND_NANOS + FETCH_WAIT_MS * 1_000_000L) {
       caughtUp = false;
     }
   }
@@ -214,7 +215,7 @@ final class LogApplier implements ReplicatedStateContext {
     }
     unreadable = true;
     caughtUp = false;
-    fetchAt = calls.now + UNREADABLE_RETRY_NANOS;
+    fetchAt = sender.now + UNREADABLE_RETRY_NANOS;
   }
 
   void apply(Record record, Object attachment) {
@@ -255,7 +256,7 @@ final class LogApplier implements ReplicatedStateContext {
 
   @Override
   public long now() {
-    return calls.now;
+    return sender.now;
   }
 
   @Override
@@ -275,7 +276,7 @@ final class LogApplier implements ReplicatedStateContext {
 
   @Override
   public <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
-    calls.askLog(request, whileInUse(answer));
+    sender.askLog(request, whileInUse(answer));
   }
 
   @Override
@@ -284,20 +285,20 @@ final class LogApplier implements ReplicatedStateContext {
   }
 
   void fault(RuntimeException cause) {
-    calls.fault(calls.image.nameOf(partition), cause);
+    sender.fault(sender.image.nameOf(partition), cause);
   }
 
   @Override
   public List<Integer> peers() {
-    return calls.image.partition(partition).replicas().stream()
-        .filter(it -> it != calls.self)
+    return sender.image.partition(partition).replicas().stream()
+        .filter(it -> it != sender.self)
         .toList();
   }
 
   @Override
   public void askPeer(int broker, ByteBuffer question, Consumer<ByteBuffer> answer) {
     ByteBuffer one = LengthPrefixedList.join(List.of(question));
-    calls.askOnce(
+    sender.askOnce(
         broker,
         new SessionRequest(partition, SessionRequest.Kind.PEER, 0, 0, 0, applied, one),
         whileInUse(response -> LengthPrefixedList.split(response.replies()).forEach(answer)));
@@ -305,13 +306,13 @@ final class LogApplier implements ReplicatedStateContext {
 
   @Override
   public MetadataImage image() {
-    return calls.image;
+    return sender.image;
   }
 
   @Override
   public void deliver(PartitionId to, ByteBuffer delivery, Consumer<SessionResponse> answer) {
     ByteBuffer one = LengthPrefixedList.join(List.of(delivery));
-    calls.ask(
+    sender.ask(
         new SessionRequest(to, SessionRequest.Kind.DELIVER, 0, 0, 0, 0, one), whileInUse(answer));
   }
 
@@ -322,12 +323,12 @@ final class LogApplier implements ReplicatedStateContext {
 
   @Override
   public <T> void offload(Supplier<T> work, Consumer<T> then) {
-    calls.offload(work, whileInUse(then));
+    sender.offload(work, whileInUse(then));
   }
 
   @Override
   public void launch(Consumer<Consumer<Runnable>> work) {
-    calls.launch(work);
+    sender.launch(work);
   }
 
   private <T> Consumer<T> whileInUse(Consumer<T> then) {
@@ -356,7 +357,7 @@ final class LogApplier implements ReplicatedStateContext {
 
   @Override
   public MemoryAccount memory(MemoryCategory use) {
-    accounts.add(memory.open(use, calls.image.topicsById().get(partition.topicId()).name()));
+    accounts.add(memory.open(use, sender.image.topicsById().get(partition.topicId()).name()));
     return accounts.get(accounts.size() - 1);
   }
 
@@ -366,27 +367,27 @@ final class LogApplier implements ReplicatedStateContext {
 
   @Override
   public StateMachineHosts hosting() {
-    return calls.image.hosting(calls.image.topicsById().get(partition.topicId()).name());
+    return sender.image.hosting(sender.image.topicsById().get(partition.topicId()).name());
   }
 
   @Override
   public boolean holdsCalls() {
-    return calls.image.backups().holdsCalls(partition.topicId());
+    return sender.image.backups().holdsCalls(partition.topicId());
   }
 
   @Override
   public boolean holdsWork() {
-    return calls.image.backups().holdsWork();
+    return sender.image.backups().holdsWork();
   }
 
   @Override
   public void warn(String message) {
-    calls.report(
+    sender.report(
         true,
         "State of %s-%s on broker %s: %s",
-        calls.image.topicsById().get(partition.topicId()).name(),
+        sender.image.topicsById().get(partition.topicId()).name(),
         partition.partition(),
-        calls.self,
+        sender.self,
         message);
   }
 }

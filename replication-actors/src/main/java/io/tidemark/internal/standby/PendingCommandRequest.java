@@ -9,8 +9,9 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * A request with commands, until all have run. A slow one is answered early, with its first
- * replies. Its other commands go on while the client sends them again (M24).
+ * Tracks a client request with several commands while the partition's leader executes them.
+ *
+ * <p>So that slow commands do not delay replies that are ready, a request that has taken 100 ms is answered early with the replies so far. The other commands keep running, and the client obtains their replies by sending them again (M24).
  */
 final class PendingCommandRequest {
   private static final long EARLY_ANSWER_NANOS = 100_000_000;

@@ -13,7 +13,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Gives a leader's records their offsets, and passes them to its coordinator in groups. */
+/**
+ * Collects the records that a replicated state appends on the partition's leader, and assigns their offsets and timestamps before they are written. It queues them in groups that are never split across record batches, so that a command's records and its stored reply are committed together or not at all.
+ */
 final class RecordGroupBuilder implements ReplicatedStateLog {
   private static final long BUSY_BYTES = 8 << 20;
 
@@ -26,7 +28,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
   private final int epoch;
   private final CoordinatorLog<Group> log;
   private final StandbyRuntimeRecords committed;
-  private final CoordinatorRequestSender calls;
+  private final CoordinatorRequestSender sender;
   private RecordTimestampClock clock;
   private List<Entry> open = new ArrayList<>();
   private int openBytes;
@@ -41,12 +43,12 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
       int epoch,
       CoordinatorLog<Group> log,
       StandbyRuntimeRecords committed,
-      CoordinatorRequestSender calls) {
+      CoordinatorRequestSender sender) {
     this.epoch = epoch;
     this.log = log;
     this.committed = committed;
-    this.calls = calls;
-    this.clock = new RecordTimestampClock(committed.timestamp, calls.now);
+    this.sender = sender;
+    this.clock = new RecordTimestampClock(committed.timestamp, sender.now);
   }
 
   Group marker() {
@@ -60,7 +62,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
     partition = state;
     nextOffset = offset;
     // Only now are the records of all earlier leaders applied.
-    clock = new RecordTimestampClock(committed.timestamp, calls.now);
+    clock = new RecordTimestampClock(committed.timestamp, sender.now);
   }
 
   @Override
@@ -71,7 +73,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
   @Override
   public long nextRevision() {
     if (revisions == null) {
-      revisions = committed.revisions.next(partition, nextOffset, calls.time.earliestMs());
+      revisions = committed.revisions.next(partition, nextOffset, sender.time.earliestMs());
       append(StandbyRuntimeRecords.REVISIONS_KEY, revisions.bytes(), List.of(), null);
     }
     return revisions.base() + nextOffset;
@@ -130,12 +132,12 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
 
   @Override
   public TimeSlice newTurn(Runnable resumed) {
-    return new TimeSlice(calls, resumed);
+    return new TimeSlice(sender, resumed);
   }
 
   @Override
   public long timestamp() {
-    return clock.next(calls.time, calls.now);
+    return clock.next(sender.time, sender.now);
   }
 
   @Override

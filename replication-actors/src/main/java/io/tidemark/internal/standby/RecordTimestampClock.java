@@ -2,7 +2,11 @@ package io.tidemark.internal.standby;
 
 import io.tidemark.internal.clock.AgreedTime;
 
-/** The timestamps of one leader's records: the agreed time, without small steps back (M18). */
+/**
+ * Produces the timestamps for the records that the leader of a replicated state appends.
+ *
+ * <p>It follows the wall-clock time on which the cluster's nodes agree, but ignores small backward steps, so that state machines do not see time run backwards after a failover. Only if the last timestamp is more than ten seconds ahead, which indicates a wrong clock, does it jump back (M18).
+ */
 final class RecordTimestampClock {
   /** A timestamp that is further ahead came from a wrong clock. The time does not wait for it. */
   private static final long MAX_WAIT_MS = 10_000;
@@ -22,7 +26,8 @@ final class RecordTimestampClock {
     if (lastMs > agreed.latestMs() + MAX_WAIT_MS) {
       lastMs = agreed.earliestMs();
     } else {
-      // While the clocks are in a tie, the log's own time runs on between them.
+      // If the nodes' clocks disagree, the agreed time is a range. Advance within it by the elapsed
+      // monotonic time.
       long runOn = Math.min(lastMs + nowMs - lastAtMs, agreed.latestMs());
       lastMs = Math.max(lastMs, Math.max(runOn, agreed.earliestMs()));
     }

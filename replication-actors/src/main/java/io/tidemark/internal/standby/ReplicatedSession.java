@@ -7,8 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The replies that a client may still ask for (M5, M7). Immutable. The log has a record for each
- * group of its commands, and that record replaces those whose replies are acknowledged.
+ * The stored replies of one client's session with a partition. They let any leader answer a retried command without running it again (M5, M7). This class is immutable.
+ *
+ * <p>Commands carry consecutive sequence numbers. Their replies are written to the partition's log together with the commands' own records, and are kept until the client acknowledges them.
  *
  * @param id the offset of its first record
  * @param acknowledged commands below this number never run, and their replies are not needed

@@ -7,14 +7,9 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * The state and the rules of a kind with hot standbys. Each replica of a partition has one, and
- * {@code Standby} runs it: it applies the log, keeps the sessions, and confirms reads. One thread
- * calls all methods. The state has no clock and no I/O of its own.
+ * State that every replica of a partition derives from the partition's log, so that a follower can take over without replaying it. State machines and the journal for entities implement this interface. {@code Standby}, called the runtime below, applies the log, deduplicates commands and orders reads. It calls all methods on one thread, and the state has no clock or I/O of its own.
  *
- * <p>It keeps what is committed apart from what the leader has only appended. Queries see the
- * first, and commands both (M2). If a command or a query throws, only that call fails, so neither
- * may change what is committed. If another method throws, the replica loads a new state from its
- * log. Buffers are views of larger ones: copy what you keep.
+ * <p>An implementation must keep committed state apart from changes that the leader has only appended. Queries see only committed state, whereas commands see both (M2). If a command or query throws, only that request fails, so neither may modify committed state. If another method throws, the state is rebuilt from the log. Buffers are views of larger buffers, so copy any bytes that you keep.
  */
 public interface ReplicatedState {
   /**
@@ -30,9 +25,8 @@ public interface ReplicatedState {
   default void epochAt(int leaderEpoch, long offset) {}
 
   /**
-   * Follows some calls of {@link #apply}, which may stop in the middle of a command's records.
-   * Answer waiting queries here, never there.
-   */
+ * Called after a series of {@link #apply} calls. Answer waiting queries here, because during {@code apply} only some of a command's records may have been applied.
+ */
   default void afterApply() {}
 
   /** All earlier records are applied, and commands follow. The log is valid until stepDown. */

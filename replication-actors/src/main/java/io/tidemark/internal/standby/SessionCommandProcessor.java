@@ -18,10 +18,11 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * A leader's sessions (M5 to M7). It runs each command once and in its session's order, and answers
- * a repeated one from the session.
+ * Runs clients' commands on the leader of a replicated state, in order and at most once each.
  *
- * <p>Invariant: a command's records and its reply are in one group.
+ * <p>A client retries after a timeout or failover without knowing whether its command ran. It therefore opens a session and gives each command a sequence number. This class stores the replies in the log, answers retries from them, and expires sessions whose clients have gone silent (M5 to M7).
+ *
+ * <p>Invariant: a command's records and its reply are in the same batch, and so are committed atomically.
  */
 final class SessionCommandProcessor {
   static final int MAX_SESSIONS = 10_000;
@@ -29,7 +30,9 @@ final class SessionCommandProcessor {
   /** A session runs no commands while its client has not acknowledged this many bytes. */
   private static final int MAX_KEPT_BYTES = 4 << 20;
 
-  /** Nor this fraction of the resident memory, which new machines and locks need, too. */
+  /**
+ * Unacknowledged replies of one session are also limited to the memory limit divided by this, because state machines and locks need the same memory.
+ */
   private static final int KEPT_FRACTION = 256;
 
   /** A client's requests under way, and a repetition of each. */
@@ -37,9 +40,9 @@ final class SessionCommandProcessor {
 
   private static final long EXPIRY_CHECKS = 10;
 
-  private final LogApplier applied;
+  private final LogApplier applier;
   private final RecordGroupBuilder log;
-  private final TimeSlice turn;
+  private final TimeSlice timeSlice;
   private final long timeoutNanos;
 
   /** Including uncommitted records. */
@@ -56,13 +59,13 @@ final class SessionCommandProcessor {
 
   /** A new leader gives each session its full time. */
   SessionCommandProcessor(
-      LogApplier applied, RecordGroupBuilder log, TimeSlice turn, long timeoutNanos) {
-    this.turn = turn;
-    this.applied = applied;
+      LogApplier applier, RecordGroupBuilder log, TimeSlice timeSlice, long timeoutNanos) {
+    this.timeSlice = timeSlice;
+    this.applier = applier;
     this.log = log;
     this.timeoutNanos = timeoutNanos;
-    this.sessions = new HashMap<>(applied.runtime.sessions);
-    applied.runtime.sessions.keySet().forEach(id -> heardAt.put(id, applied.now()));
+    this.sessions = new HashMap<>(applier.runtime.sessions);
+    applier.runtime.sessions.keySet().forEach(id -> heardAt.put(id, applier.now()));
   }
 
   void on(SessionRequest request, Consumer<SessionResponse> answer) {
@@ -70,25 +73,25 @@ final class SessionCommandProcessor {
       answer.accept(open(request.secret()));
       return;
     }
-    turn.run(() -> add(new PendingCommandRequest(request, answer, applied.now())));
+    timeSlice.run(() -> add(new PendingCommandRequest(request, answer, applier.now())));
   }
 
-  private void add(PendingCommandRequest asked) {
-    SessionRequest request = asked.request;
+  private void add(PendingCommandRequest pending) {
+    SessionRequest request = pending.request;
     Deque<PendingCommandRequest> before = waiting.get(request.session());
     if (before == null) {
-      if (!serve(asked)) {
-        waiting.put(request.session(), new ArrayDeque<>(List.of(asked)));
+      if (!serve(pending)) {
+        waiting.put(request.session(), new ArrayDeque<>(List.of(pending)));
       }
-    } else if (asked.replaces(before.peek())) {
+    } else if (pending.replaces(before.peek())) {
       before.forEach(it -> it.answer(retry("a newer request has replaced this one")));
       before.clear();
-      before.add(asked);
-      applied.wakeUp();
+      before.add(pending);
+      applier.wakeUp();
     } else if (before.size() < MAX_WAITING_REQUESTS) {
-      before.add(asked);
+      before.add(pending);
     } else {
-      asked.answer(retry("the session's earlier commands still wait"));
+      pending.answer(retry("the session's earlier commands still wait"));
     }
   }
 
@@ -97,25 +100,25 @@ final class SessionCommandProcessor {
       return retry("the partition already has %s sessions".formatted(MAX_SESSIONS));
     }
     // Only sessions count here: a client needs one to delete what else fills the memory.
-    if (applied.sessionMemory.isAboveShare()) {
-      return retry(applied.sessionMemory.refusal());
+    if (applier.sessionMemory.isAboveShare()) {
+      return retry(applier.sessionMemory.refusal());
     }
     long id = log.nextOffset();
     write(null, id, ReplicatedSession.Replies.of(id, secret, 0, 0, List.of()));
-    heardAt.put(id, applied.now());
+    heardAt.put(id, applier.now());
     return SessionResponse.of(id, List.of());
   }
 
   /** Continues the requests that wait. */
   void resume() {
     if (!waiting.isEmpty()) {
-      turn.run(() -> List.copyOf(waiting.keySet()).forEach(this::resume));
+      timeSlice.run(() -> List.copyOf(waiting.keySet()).forEach(this::resume));
     }
   }
 
   /** A session that has had its turn goes to the end of the line. */
   private void resume(long session) {
-    boolean hasTurn = !turn.isOver(turn.now());
+    boolean hasTurn = !timeSlice.isOver(timeSlice.now());
     Deque<PendingCommandRequest> queue = hasTurn ? waiting.remove(session) : waiting.get(session);
     while (!queue.isEmpty() && serve(queue.peek())) {
       queue.remove();
@@ -124,16 +127,16 @@ final class SessionCommandProcessor {
   }
 
   /** Returns false if the request must wait. */
-  private boolean serve(PendingCommandRequest asked) {
-    SessionRequest request = asked.request;
+  private boolean serve(PendingCommandRequest pending) {
+    SessionRequest request = pending.request;
     ReplicatedSession session = sessions.get(request.session());
     SessionResponse refusal = refusal(request, session);
     if (refusal != null) {
-      asked.answer(refusal);
+      pending.answer(refusal);
       return true;
     }
-    heardAt.put(session.id(), applied.now());
-    List<ByteBuffer> commands = asked.commands;
+    heardAt.put(session.id(), applier.now());
+    List<ByteBuffer> commands = pending.commands;
     long acknowledged = Math.max(session.acknowledged(), request.position());
     if (commands.isEmpty()
         && acknowledged >= session.next()
@@ -145,15 +148,15 @@ final class SessionCommandProcessor {
           ReplicatedSession.Replies.of(
               log.nextOffset(), session.secret(), acknowledged, acknowledged, List.of()));
     }
-    if (asked.replies == null) {
-      asked.replies = session.replies(request.first(), request.first() + commands.size());
+    if (pending.replies == null) {
+      pending.replies = session.replies(request.first(), request.first() + commands.size());
     }
-    List<ByteBuffer> replies = asked.replies;
+    List<ByteBuffer> replies = pending.replies;
     long maxKept = maxKeptBytes();
     while (replies.size() < commands.size() && session.bytesFrom(acknowledged) < maxKept) {
-      List<ByteBuffer> fresh = runGroup(asked);
+      List<ByteBuffer> fresh = runGroup(pending);
       if (fresh.isEmpty()) {
-        pause(asked);
+        pause(pending);
         return false;
       }
       long first = request.first() + replies.size();
@@ -165,34 +168,34 @@ final class SessionCommandProcessor {
                   log.nextOffset(), session.secret(), acknowledged, first, fresh));
       replies.addAll(fresh);
     }
-    answer(asked);
+    answer(pending);
     return true;
   }
 
   private long maxKeptBytes() {
     long share =
-        applied.sessionMemory.isAboveShare() ? 0 : applied.sessionMemory.limit() / KEPT_FRACTION;
+        applier.sessionMemory.isAboveShare() ? 0 : applier.sessionMemory.limit() / KEPT_FRACTION;
     return Math.max(SessionRequest.IDLE_REPLY_BYTES, Math.min(share, MAX_KEPT_BYTES));
   }
 
-  private void pause(PendingCommandRequest asked) {
-    long now = turn.now();
-    if (!asked.hasPrefetched && !turn.isOver(now)) {
-      asked.hasPrefetched = true;
-      asked
+  private void pause(PendingCommandRequest pending) {
+    long now = timeSlice.now();
+    if (!pending.hasPrefetched && !timeSlice.isOver(now)) {
+      pending.hasPrefetched = true;
+      pending
           .commands
-          .subList(asked.replies.size(), asked.commands.size())
-          .forEach(command -> applied.guarded.prefetch(command));
+          .subList(pending.replies.size(), pending.commands.size())
+          .forEach(command -> applier.guarded.prefetch(command));
     }
-    if (asked.needsEarlyAnswer(now)) {
-      answer(asked);
+    if (pending.needsEarlyAnswer(now)) {
+      answer(pending);
     }
   }
 
-  private void answer(PendingCommandRequest asked) {
-    asked.answer(
+  private void answer(PendingCommandRequest pending) {
+    pending.answer(
         SessionResponse.of(
-            log.nextOffset(), LengthPrefixedList.fitting(asked.replies, applied.maxBytes())));
+            log.nextOffset(), LengthPrefixedList.fitting(pending.replies, applier.maxBytes())));
   }
 
   private SessionResponse refusal(SessionRequest request, ReplicatedSession session) {
@@ -220,23 +223,23 @@ final class SessionCommandProcessor {
   }
 
   /** Stops early enough that the largest possible command still fits into the batch. */
-  private List<ByteBuffer> runGroup(PendingCommandRequest asked) {
-    List<ByteBuffer> commands = asked.commands;
+  private List<ByteBuffer> runGroup(PendingCommandRequest pending) {
+    List<ByteBuffer> commands = pending.commands;
     log.endGroup();
-    int room = applied.maxBytes() / 12;
+    int room = applier.maxBytes() / 12;
     List<ByteBuffer> replies = new ArrayList<>();
-    for (int i = asked.replies.size(); i < commands.size() && log.openBytes() < room; i++) {
-      long now = turn.now();
-      if (turn.isOver(now)) {
+    for (int i = pending.replies.size(); i < commands.size() && log.openBytes() < room; i++) {
+      long now = timeSlice.now();
+      if (timeSlice.isOver(now)) {
         break;
       }
       // The empty reply is stored like any other, so no copy of the command can run later (M22).
       ByteBuffer reply =
-          asked.isTooLate(i, now)
+          pending.isTooLate(i, now)
               ? LengthPrefixedList.NONE
-              : applied.guarded.command(
-                  asked.request.session(),
-                  asked.request.first() + i,
+              : applier.guarded.command(
+                  pending.request.session(),
+                  pending.request.first() + i,
                   commands.get(i),
                   this::requireRoom);
       if (reply == null) {
@@ -251,7 +254,7 @@ final class SessionCommandProcessor {
   /** The log would refuse the batch again and again, with the commands of others in it. */
   private void requireRoom(int replyBytes) {
     int bytes = log.openBytes() + replyBytes;
-    if (bytes > applied.maxBytes() / 3 * 4) {
+    if (bytes > applier.maxBytes() / 3 * 4) {
       throw new IllegalStateException("a command's " + bytes + " bytes fit into no batch");
     }
   }
@@ -275,12 +278,12 @@ final class SessionCommandProcessor {
 
   /** Ends the silent sessions, each by a record. */
   void timePassed() {
-    if (applied.now() < checkAt) {
+    if (applier.now() < checkAt) {
       return;
     }
-    checkAt = applied.now() + timeoutNanos / EXPIRY_CHECKS;
+    checkAt = applier.now() + timeoutNanos / EXPIRY_CHECKS;
     for (long id : List.copyOf(heardAt.keySet())) {
-      if (applied.now() - heardAt.get(id) >= timeoutNanos) {
+      if (applier.now() - heardAt.get(id) >= timeoutNanos) {
         end(id);
       }
     }

@@ -24,9 +24,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Runs a {@link ReplicatedState} on one replica of a partition, as a pure core. It follows the
- * replica's log, leads when the replica does, and answers reads in both roles. The rules are M1 to
- * M11 in docs/internals/protocol.md.
+ * Keeps the in-memory {@link ReplicatedState} of a state machine or journal partition up to date on one replica, so that the replica can take over without first replaying the log.
+ *
+ * <p>Despite its name, it runs on the leader too. In both roles it applies committed records ({@link LogApplier}) and serves queries ({@link StandbyReadQueue}). While its replica leads, it also runs commands ({@link StandbyLeader}). All I/O is returned as effects to the enclosing actor. The exact rules are M1 to M11 in docs/internals/protocol.md.
  */
 public final class Standby implements CoordinatorCore {
   private static final int LEADER_TICK_MS = 50;
@@ -79,14 +79,14 @@ public final class Standby implements CoordinatorCore {
   }
 
   private final Setup setup;
-  private final CoordinatorRequestSender calls;
+  private final CoordinatorRequestSender sender;
   private final LongSupplier work;
   private long workAtInput;
 
   /** Null until the metadata has the partition; so are the next three. */
   private PartitionState partition;
 
-  private LogApplier log;
+  private LogApplier applier;
   private StandbyReadQueue reads;
   private StandbyReadQueue watches;
 
@@ -115,8 +115,8 @@ public final class Standby implements CoordinatorCore {
   public Standby(Setup setup, long firstRequestId, LongSupplier work) {
     this.work = work;
     this.setup = setup;
-    this.calls = new CoordinatorRequestSender(setup.self(), List.of(), firstRequestId);
-    calls.sinceInput = () -> work.getAsLong() - workAtInput;
+    this.sender = new CoordinatorRequestSender(setup.self(), List.of(), firstRequestId);
+    sender.sinceInput = () -> work.getAsLong() - workAtInput;
   }
 
   /** For simulations, before the first input. */
@@ -128,8 +128,8 @@ public final class Standby implements CoordinatorCore {
   @Override
   public Standby at(long now, AgreedTime time) {
     workAtInput = work.getAsLong();
-    calls.now = now;
-    calls.time = time;
+    sender.now = now;
+    sender.time = time;
     return this;
   }
 
@@ -137,34 +137,34 @@ public final class Standby implements CoordinatorCore {
   @Override
   public List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image) {
     PartitionState newer = image.partition(setup.partition());
-    if (newer == null || image.nextOffset() < calls.image.nextOffset()) {
+    if (newer == null || image.nextOffset() < sender.image.nextOffset()) {
       return List.of();
     }
     boolean isNewEpoch = partition == null || newer.leaderEpoch() != partition.leaderEpoch();
     boolean isUnclean = newer.uncleanEpoch() > (partition == null ? 0 : partition.uncleanEpoch());
     // Its replica may have restarted, which changes the partition's state.
-    limitAgainAt = newer.equals(partition) ? limitAgainAt : calls.now + SECOND;
-    calls.image = image;
+    limitAgainAt = newer.equals(partition) ? limitAgainAt : sender.now + SECOND;
+    sender.image = image;
     partition = newer;
-    if (log == null) {
+    if (applier == null) {
       load(false);
     }
     if (isNewEpoch) {
-      epochAt = calls.now;
+      epochAt = sender.now;
       stopLeading();
     }
     mayDiverge = (mayDiverge || isUnclean) && !newer.isr().contains(setup.self());
-    calls.failLostCalls();
-    log.imageChanged();
+    sender.failLostCalls();
+    applier.imageChanged();
     return advance(true);
   }
 
   private void load(boolean isReload) {
-    log =
+    applier =
         new LogApplier(
-            setup.partition(), calls, setup.state(), setup.diskFull(), setup.memory(), isReload);
-    reads = new StandbyReadQueue(log, calls, pacing);
-    watches = new StandbyReadQueue(log, calls, pacing);
+            setup.partition(), sender, setup.state(), setup.diskFull(), setup.memory(), isReload);
+    reads = new StandbyReadQueue(applier, sender, pacing);
+    watches = new StandbyReadQueue(applier, sender, pacing);
   }
 
   private void stopLeading() {
@@ -177,12 +177,12 @@ public final class Standby implements CoordinatorCore {
   @Override
   public List<CoordinatorRuntimeEffect> asked(Request<?> asked, Consumer<Response> answer) {
     SessionRequest request = (SessionRequest) asked;
-    busyUntil = calls.now + SECOND;
+    busyUntil = sender.now + SECOND;
     String problem = problemOf(request);
     Kind kind = request.kind();
     if (problem != null) {
       answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, problem));
-    } else if (log != null
+    } else if (applier != null
         && (kind == Kind.READ
             || kind == Kind.READ_LOCAL
             || kind == Kind.WATCH
@@ -210,37 +210,37 @@ public final class Standby implements CoordinatorCore {
 
   @Override
   public List<CoordinatorRuntimeEffect> answered(long requestId, Response response) {
-    long before = log.applied();
-    calls.answered(requestId, response);
-    busyUntil = log.applied() == before ? busyUntil : calls.now + SECOND;
+    long before = applier.applied();
+    sender.answered(requestId, response);
+    busyUntil = applier.applied() == before ? busyUntil : sender.now + SECOND;
     return advance(false);
   }
 
   @Override
   public List<CoordinatorRuntimeEffect> timePassed() {
-    if (log == null) {
+    if (applier == null) {
       return List.of();
     }
-    calls.failLostCalls();
+    sender.failLostCalls();
     if (leader != null) {
       leader.timePassed(partition.replicas());
     }
-    log.state.timePassed();
+    applier.state.timePassed();
     reads.timePassed();
     watches.timePassed();
-    long limit = log.state.compactionLimit(log.applied());
+    long limit = applier.state.compactionLimit(applier.applied());
     // Also repeated, because a replica forgets it when it restarts.
-    if (limit != compactionLimit || calls.now >= limitAgainAt) {
-      limitAgainAt = calls.now + REPEAT_LIMIT_NANOS;
+    if (limit != compactionLimit || sender.now >= limitAgainAt) {
+      limitAgainAt = sender.now + REPEAT_LIMIT_NANOS;
       compactionLimit = limit;
-      calls.limitCompaction(setup.partition(), limit, log.state.noLagBytes());
+      sender.limitCompaction(setup.partition(), limit, applier.state.noLagBytes());
     }
-    if (calls.now >= nextSecond) {
-      nextSecond = calls.now + SECOND;
-      log.sessionMemory.set(log.runtime.sessionBytes());
-      log.sessionMemory.report(
+    if (sender.now >= nextSecond) {
+      nextSecond = sender.now + SECOND;
+      applier.sessionMemory.set(applier.runtime.sessionBytes());
+      applier.sessionMemory.report(
           CapacityLimit.SESSIONS,
-          (double) log.runtime.sessions.size() / SessionCommandProcessor.MAX_SESSIONS);
+          (double) applier.runtime.sessions.size() / SessionCommandProcessor.MAX_SESSIONS);
       reportVersion();
     }
     setup.status().accept(status());
@@ -248,9 +248,9 @@ public final class Standby implements CoordinatorCore {
   }
 
   private void reportVersion() {
-    int own = log.state.version();
-    if (own > log.runtime.version && partition.leader() != setup.self()) {
-      calls.ask(
+    int own = applier.state.version();
+    if (own > applier.runtime.version && partition.leader() != setup.self()) {
+      sender.ask(
           new SessionRequest(
               setup.partition(), Kind.VERSION, setup.self(), 0, own, 0, LengthPrefixedList.NONE),
           answer -> {});
@@ -259,14 +259,14 @@ public final class Standby implements CoordinatorCore {
 
   private StandbyStatus status() {
     return new StandbyStatus(
-        calls.image.topicsById().get(setup.partition().topicId()).name(),
+        sender.image.topicsById().get(setup.partition().topicId()).name(),
         setup.partition(),
         leader != null && leader.isActive(),
-        log.isCaughtUp() && log.state.isHealthy(),
-        log.applied(),
-        log.runtime.sessions.size(),
-        calls.time.earliestMs(),
-        log.state.status());
+        applier.isCaughtUp() && applier.state.isHealthy(),
+        applier.applied(),
+        applier.runtime.sessions.size(),
+        sender.time.earliestMs(),
+        applier.state.status());
   }
 
   /**
@@ -275,23 +275,23 @@ public final class Standby implements CoordinatorCore {
    * @param mayLead false keeps a leader that fails at once from starting again at once
    */
   private List<CoordinatorRuntimeEffect> advance(boolean mayLead) {
-    if (log == null) {
-      return calls.takeEffects();
+    if (applier == null) {
+      return sender.takeEffects();
     }
-    if (log.reloadReason() != null) {
-      if (log.applied() > 0) {
-        log.warn("loads again from the start of its log, because " + log.reloadReason());
+    if (applier.reloadReason() != null) {
+      if (applier.applied() > 0) {
+        applier.warn("loads again from the start of its log, because " + applier.reloadReason());
       }
       stopLeading();
       reads.stop();
       watches.stop();
-      log.freeMemory();
+      applier.freeMemory();
       load(true);
     }
-    if (leader == null && mayLead && calls.time.isKnown() && partition.leader() == setup.self()) {
+    if (leader == null && mayLead && sender.time.isKnown() && partition.leader() == setup.self()) {
       leader =
           new StandbyLeader(
-              partition.leaderEpoch(), log, calls, setup.sessionTimeoutNanos(), pacing);
+              partition.leaderEpoch(), applier, sender, setup.sessionTimeoutNanos(), pacing);
     }
     reads.advance();
     watches.advance();
@@ -300,15 +300,15 @@ public final class Standby implements CoordinatorCore {
       leader = leader.isStopped() ? null : leader;
     }
     if (!mayDiverge) {
-      log.follow();
+      applier.follow();
     }
-    return calls.takeEffects();
+    return sender.takeEffects();
   }
 
   @Override
   public long nextDeadline() {
     long next =
-        log == null ? Long.MAX_VALUE : Math.min(reads.nextDeadline(), watches.nextDeadline());
+        applier == null ? Long.MAX_VALUE : Math.min(reads.nextDeadline(), watches.nextDeadline());
     return leader == null ? next : Math.min(next, leader.nextDeadline());
   }
 
@@ -319,27 +319,27 @@ public final class Standby implements CoordinatorCore {
 
   @Override
   public int tickMs() {
-    if (log == null) {
+    if (applier == null) {
       return FOLLOWER_TICK_MS;
     }
     boolean leads = partition.leader() == setup.self();
-    long ageMs = (calls.now - epochAt) / 1_000_000;
-    if (leads ? leader == null || !leader.isActive() : calls.now - epochAt < SECOND) {
+    long ageMs = (sender.now - epochAt) / 1_000_000;
+    if (leads ? leader == null || !leader.isActive() : sender.now - epochAt < SECOND) {
       int most =
-          leads && leader == null && calls.time.isKnown() ? LEADER_TICK_MS : FOLLOWER_TICK_MS;
+          leads && leader == null && sender.time.isKnown() ? LEADER_TICK_MS : FOLLOWER_TICK_MS;
       return (int) Math.max(FAST_TICK_MS, Math.min(most, leads ? ageMs / 8 : ageMs));
     }
-    if (leads && (!leader.isIdle() || log.state.isDueSoon())) {
+    if (leads && (!leader.isIdle() || applier.state.isDueSoon())) {
       return LEADER_TICK_MS;
     }
-    boolean isIdle = calls.now >= busyUntil && log.isCaughtUp() && !log.state.isDueSoon();
+    boolean isIdle = sender.now >= busyUntil && applier.isCaughtUp() && !applier.state.isDueSoon();
     return isIdle ? IDLE_TICK_MS : FOLLOWER_TICK_MS;
   }
 
   @Override
   public void stop() {
-    if (log != null) {
-      log.freeMemory();
+    if (applier != null) {
+      applier.freeMemory();
       stopLeading();
       reads.stop();
       watches.stop();

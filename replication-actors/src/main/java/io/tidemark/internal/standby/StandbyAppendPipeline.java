@@ -20,10 +20,9 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * A leading standby's appends: when each starts (M25), and their order (M1).
+ * Sends the record batches of a replicated state's leader to the local partition replica, and reports the results in order. On a network with long round trips, waiting for each commit would add latency, so {@code RoundPacer} may allow several appends in flight (M25).
  *
- * <p>Invariant: an append behind another one names its offset. So the replica refuses it if it has
- * refused the earlier one, on whose records it depends.
+ * <p>Invariant: an append that is sent behind another one states its expected offset. If the replica has rejected the earlier append, it therefore also rejects the later one, whose records depend on it (M1).
  */
 final class StandbyAppendPipeline {
   static final int RETRY_BACKOFF_MS = 5;
@@ -48,8 +47,8 @@ final class StandbyAppendPipeline {
   }
 
   private final int epoch;
-  private final LogApplier applied;
-  private final CoordinatorRequestSender calls;
+  private final LogApplier applier;
+  private final CoordinatorRequestSender sender;
   private final RoundPacer pacer;
   private final BiConsumer<List<Group>, ProduceResponse> ended;
   private final Deque<Append> inFlight = new ArrayDeque<>();
@@ -71,20 +70,20 @@ final class StandbyAppendPipeline {
    */
   StandbyAppendPipeline(
       int epoch,
-      LogApplier applied,
-      CoordinatorRequestSender calls,
+      LogApplier applier,
+      CoordinatorRequestSender sender,
       RoundPacerSettings pacing,
       BiConsumer<List<Group>, ProduceResponse> ended) {
     this.epoch = epoch;
-    this.applied = applied;
-    this.calls = calls;
+    this.applier = applier;
+    this.sender = sender;
     this.pacer = new RoundPacer(pacing);
     this.ended = ended;
   }
 
   /** An append ends with the group that reaches this size. */
   int fullBytes() {
-    return applied.maxBytes() / 6;
+    return applier.maxBytes() / 6;
   }
 
   void asked(int count) {
@@ -101,11 +100,11 @@ final class StandbyAppendPipeline {
     long waiting = uncommittedBytes - inFlightBytes;
     return waiting > 0
         && retryAt == Long.MAX_VALUE
-        && pacer.tryStart(commands, waiting >= fullBytes(), calls.now);
+        && pacer.tryStart(commands, waiting >= fullBytes(), sender.now);
   }
 
   void add(List<Group> groups) {
-    Append append = new Append(groups, calls.now);
+    Append append = new Append(groups, sender.now);
     commands = 0;
     hasOverlapped |= !inFlight.isEmpty();
     inFlight.add(append);
@@ -118,22 +117,22 @@ final class StandbyAppendPipeline {
         new RecordBatchBuilder(Compression.NONE, RecordBatch.HEADER_BYTES + append.bytes);
     for (Group group : append.groups) {
       for (Entry entry : group.entries()) {
-        Record it = entry.record();
-        batch.append(it.timestamp(), it.key(), it.value(), it.headers());
+        Record record = entry.record();
+        batch.append(record.timestamp(), record.key(), record.value(), record.headers());
       }
     }
     long offset =
         append == inFlight.peek() ? 0 : append.groups.get(0).entries().get(0).record().offset();
     append.response = null;
-    calls.askLog(
-        new ProduceRequest(applied.partition(), epoch, Acks.ALL, batch.build(offset, -1)),
+    sender.askLog(
+        new ProduceRequest(applier.partition(), epoch, Acks.ALL, batch.build(offset, -1)),
         response -> answered(append, response));
   }
 
   private void answered(Append append, ProduceResponse response) {
     append.response = response;
     if (append.isRefused()) {
-      retryAt = calls.now + RETRY_BACKOFF_MS * 1_000_000L;
+      retryAt = sender.now + RETRY_BACKOFF_MS * 1_000_000L;
     }
     while (!inFlight.isEmpty()
         && inFlight.peek().response != null
@@ -142,12 +141,12 @@ final class StandbyAppendPipeline {
       inFlightBytes -= oldest.bytes;
       replies = 0;
       ended.accept(oldest.groups, oldest.response);
-      pacer.ended(oldest.startedAt, replies, commands, calls.now);
+      pacer.ended(oldest.startedAt, replies, commands, sender.now);
     }
   }
 
   void retryRefused() {
-    if (calls.now >= retryAt) {
+    if (sender.now >= retryAt) {
       retryAt = Long.MAX_VALUE;
       inFlight.stream().filter(Append::isRefused).forEach(this::send);
     }
@@ -162,20 +161,20 @@ final class StandbyAppendPipeline {
     if (hasOverlapped && !isProbing && pacer.isFar()) {
       hasOverlapped = false;
       isProbing = true;
-      long sentAt = calls.now;
-      calls.askLog(
+      long sentAt = sender.now;
+      sender.askLog(
           new ListOffsetsRequest(
-              applied.partition(), epoch, ListOffsetsRequest.Position.LATEST, -1),
+              applier.partition(), epoch, ListOffsetsRequest.Position.LATEST, -1),
           response -> {
             isProbing = false;
             if (response.error() == ErrorCode.NONE) {
-              pacer.probed(sentAt, calls.now);
+              pacer.probed(sentAt, sender.now);
             }
           });
     }
   }
 
   long nextDeadline() {
-    return pacer.nextDeadline(calls.now);
+    return pacer.nextDeadline(sender.now);
   }
 }

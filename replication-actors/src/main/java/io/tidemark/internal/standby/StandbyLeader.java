@@ -21,9 +21,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Leads a replicated state during one epoch. Its {@link Coordinator} writes the marker, batches the
- * records, and holds back answers until they are committed. It loads nothing, because the replica
- * has followed the log (M1). Each append is one batch.
+ * Runs the commands of a replicated state while the local replica leads its partition, for at most one leader epoch.
+ *
+ * <p>It first appends an empty record, the marker. When the marker is committed and applied, the state includes everything that earlier leaders committed, and commands can run. The log need not be replayed, because the replica has been applying it as a follower (M1). A {@link Coordinator} batches the commands' records and delays the replies until they are committed.
  */
 final class StandbyLeader {
   private static final int MAX_PENDING_REPLIES = 10_000;
@@ -33,12 +33,12 @@ final class StandbyLeader {
 
   private record ReportedVersion(int version, long at) {}
 
-  private final LogApplier applied;
-  private final CoordinatorRequestSender calls;
+  private final LogApplier applier;
+  private final CoordinatorRequestSender sender;
   private final long sessionTimeoutNanos;
   private final StandbyAppendPipeline appends;
   private final Coordinator<SessionRequest, SessionResponse, Group> core;
-  private final Map<Long, Consumer<SessionResponse>> asks = new HashMap<>();
+  private final Map<Long, Consumer<SessionResponse>> responseHandlers = new HashMap<>();
   private final Map<Integer, ReportedVersion> versions = new HashMap<>();
   private RecordGroupBuilder log;
 
@@ -52,14 +52,14 @@ final class StandbyLeader {
 
   StandbyLeader(
       int epoch,
-      LogApplier applied,
-      CoordinatorRequestSender calls,
+      LogApplier applier,
+      CoordinatorRequestSender sender,
       long sessionTimeoutNanos,
       RoundPacerSettings pacing) {
-    this.applied = applied;
-    this.calls = calls;
+    this.applier = applier;
+    this.sender = sender;
     this.sessionTimeoutNanos = sessionTimeoutNanos;
-    this.appends = new StandbyAppendPipeline(epoch, applied, calls, pacing, this::produced);
+    this.appends = new StandbyAppendPipeline(epoch, applier, sender, pacing, this::produced);
     CoordinatorSettings settings =
         new CoordinatorSettings(
             MAX_PENDING_REPLIES,
@@ -71,7 +71,7 @@ final class StandbyLeader {
             epoch,
             settings,
             records -> {
-              log = new RecordGroupBuilder(epoch, records, applied.runtime, calls);
+              log = new RecordGroupBuilder(epoch, records, applier.runtime, sender);
               return new Requests();
             });
     perform(core.start());
@@ -87,7 +87,7 @@ final class StandbyLeader {
 
   /** Returns whether it leads, and no answer or record waits. */
   boolean isIdle() {
-    return isActive() && asks.isEmpty() && log.nextOffset() == applied.applied();
+    return isActive() && responseHandlers.isEmpty() && log.nextOffset() == applier.applied();
   }
 
   boolean isStopped() {
@@ -96,34 +96,34 @@ final class StandbyLeader {
 
   void asked(SessionRequest request, Consumer<SessionResponse> answer) {
     if (request.kind() == SessionRequest.Kind.VERSION) {
-      versions.put((int) request.session(), new ReportedVersion((int) request.first(), calls.now));
+      versions.put((int) request.session(), new ReportedVersion((int) request.first(), sender.now));
       answer.accept(SessionResponse.of(0, List.of()));
       return;
     }
     long token = nextToken++;
-    asks.put(token, answer);
+    responseHandlers.put(token, answer);
     appends.asked(LengthPrefixedList.count(request.calls()));
-    decide(() -> perform(core.on(token, request, calls.now)));
+    decide(() -> perform(core.on(token, request, sender.now)));
   }
 
   /** Ends the handling of an input: appends what the state has added during it. */
   void advance() {
-    if (sessions == null && marker >= 0 && applied.applied() > marker + 1) {
+    if (sessions == null && marker >= 0 && applier.applied() > marker + 1) {
       // The records behind the marker are those of a later leader.
       stop();
-    } else if (sessions == null && marker >= 0 && applied.applied() > marker) {
-      if (applied.isComplete() && !stopped) {
-        perform(core.read(List.of(), marker + 1, calls.now));
+    } else if (sessions == null && marker >= 0 && applier.applied() > marker) {
+      if (applier.isComplete() && !stopped) {
+        perform(core.read(List.of(), marker + 1, sender.now));
       }
     }
     if (isActive()) {
-      if (applied.takeWakeUp()) {
+      if (applier.takeWakeUp()) {
         decide(sessions::resume);
       }
       log.endGroup();
     }
     if (!stopped) {
-      perform(core.timePassed(calls.now, calls.time.earliestMs()));
+      perform(core.timePassed(sender.now, sender.time.earliestMs()));
       appends.retryRefused();
     }
     while (isActive() && appends.tryStart(log.uncommittedBytes())) {
@@ -143,11 +143,11 @@ final class StandbyLeader {
     appends.probe();
     sessions.timePassed();
     decide(sessions::resume);
-    int lowest = applied.state.version();
+    int lowest = applier.state.version();
     for (int replica : replicas) {
       ReportedVersion reported = versions.get(replica);
-      if (replica != calls.self) {
-        boolean isValid = reported != null && calls.now - reported.at() < REPORT_VALID_NANOS;
+      if (replica != sender.self) {
+        boolean isValid = reported != null && sender.now - reported.at() < REPORT_VALID_NANOS;
         lowest = Math.min(lowest, isValid ? reported.version() : 0);
       }
     }
@@ -165,7 +165,7 @@ final class StandbyLeader {
     try {
       commands.run();
     } catch (RuntimeException e) {
-      applied.fault(e);
+      applier.fault(e);
       stop();
     }
   }
@@ -173,8 +173,8 @@ final class StandbyLeader {
   /** Drops all that is not committed (M2). The replica follows its log again. */
   void stop() {
     if (isActive()) {
-      applied.state.stepDown();
-      applied.setLeading(false);
+      applier.state.stepDown();
+      applier.setLeading(false);
     }
     stopped = true;
     perform(core.stop());
@@ -186,7 +186,7 @@ final class StandbyLeader {
         appends.add(append.records());
       } else if (effect instanceof CoordinatorEffect.Reply<SessionResponse, Group> reply) {
         appends.replied(LengthPrefixedList.count(reply.response().replies()));
-        asks.remove(reply.token()).accept(reply.response());
+        responseHandlers.remove(reply.token()).accept(reply.response());
       } else if (!(effect instanceof CoordinatorEffect.Read)) {
         throw new IllegalArgumentException("unexpected effect " + effect);
       }
@@ -200,24 +200,24 @@ final class StandbyLeader {
     }
     if (error == ErrorCode.NONE && core.isStarting()) {
       marker = response.baseOffset();
-      applied.retryNow();
+      applier.retryNow();
       perform(core.appended(marker));
     } else if (core.isStarting()) {
       // Either nothing was written, or a second marker does no harm.
-      core.appendRefused(calls.now);
-    } else if (error == ErrorCode.NONE && response.baseOffset() == applied.applied()) {
+      core.appendRefused(sender.now);
+    } else if (error == ErrorCode.NONE && response.baseOffset() == applier.applied()) {
       for (Group group : groups) {
         log.committed(group);
-        group.entries().forEach(it -> applied.apply(it.record(), it.attachment()));
+        group.entries().forEach(it -> applier.apply(it.record(), it.attachment()));
       }
-      applied.state.afterApply();
+      applier.state.afterApply();
       log.endGroup();
       perform(core.appended(response.baseOffset()));
     } else {
       if (!error.isRetriable()) {
-        applied.warn(
+        applier.warn(
             "its append for offset %s ended with %s; it reads the result from its log, and goes on"
-                .formatted(applied.applied(), response));
+                .formatted(applier.applied(), response));
       }
       stop();
     }
@@ -232,12 +232,12 @@ final class StandbyLeader {
 
     @Override
     public void lead(long firstOffset, long now) {
-      log.startAt(firstOffset + 1, calls.image.partition(applied.partition()));
+      log.startAt(firstOffset + 1, sender.image.partition(applier.partition()));
       sessions =
           new SessionCommandProcessor(
-              applied, log, new TimeSlice(calls, applied::wakeUp), sessionTimeoutNanos);
-      applied.setLeading(true);
-      applied.state.lead(log);
+              applier, log, new TimeSlice(sender, applier::wakeUp), sessionTimeoutNanos);
+      applier.setLeading(true);
+      applier.state.lead(log);
     }
 
     @Override
@@ -249,7 +249,7 @@ final class StandbyLeader {
             answer.accept(response);
           };
       if (request.kind() == SessionRequest.Kind.DELIVER) {
-        applied.state.delivered(LengthPrefixedList.split(request.calls()).get(0), afterCommit);
+        applier.state.delivered(LengthPrefixedList.split(request.calls()).get(0), afterCommit);
       } else {
         sessions.on(request, afterCommit);
       }

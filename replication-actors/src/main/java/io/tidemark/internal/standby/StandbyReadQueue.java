@@ -24,13 +24,11 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The reads of one replica (M8, M9). A linearizable read asks the leader for its latest offset,
- * waits until this replica has applied that, and reads the committed state.
+ * Delays queries on one replica of a replicated state until the replica is recent enough to answer them.
  *
- * <p>A replica has one for its watches and one for its other reads, each with its own limits and
- * turns. So watches starve no read.
+ * <p>For a linearizable read, it asks the leader for the latest committed offset, and waits until the log is applied that far. Reads share such a request, which is called a round. A local read waits only for the offset that its client names (M8, M9). Watches, which are queries that wait for a change, use a separate instance so that they cannot starve other reads.
  *
- * <p>Invariant: a read uses only a round that began after the read arrived.
+ * <p>Invariant: a read uses only a round that began after the read arrived. An earlier round could miss an acknowledged write.
  */
 final class StandbyReadQueue {
   /** Above the limit for new watches, so that those of a failed node find room. */
@@ -42,7 +40,9 @@ final class StandbyReadQueue {
   /** For a client's query that has begun. On a slow disk, another attempt would be no faster. */
   private static final long QUERY_TIMEOUT_NANOS = 30_000_000_000L;
 
-  /** Of one request. More states could leave the heap again before a response has room for them. */
+  /**
+ * The most unanswered queries of one request. If more state machines were loaded at once, they could be passivated again before a response has room for their results.
+ */
   private static final int MAX_LOADING = 64;
 
   /** After this wait, a local read asks the leader whether its position exists. */
@@ -72,9 +72,9 @@ final class StandbyReadQueue {
     }
   }
 
-  private final LogApplier log;
-  private final CoordinatorRequestSender calls;
-  private final TimeSlice turn;
+  private final LogApplier applier;
+  private final CoordinatorRequestSender sender;
+  private final TimeSlice timeSlice;
   private final Set<Read> open = new LinkedHashSet<>();
   private final Queue<Read> behind =
       new PriorityQueue<>(
@@ -88,59 +88,59 @@ final class StandbyReadQueue {
 
   private long openBytes;
 
-  StandbyReadQueue(LogApplier log, CoordinatorRequestSender calls, RoundPacerSettings pacing) {
+  StandbyReadQueue(LogApplier applier, CoordinatorRequestSender sender, RoundPacerSettings pacing) {
     this.pacer = new RoundPacer(pacing);
-    this.log = log;
-    this.calls = calls;
-    this.turn = new TimeSlice(calls, () -> {});
+    this.applier = applier;
+    this.sender = sender;
+    this.timeSlice = new TimeSlice(sender, () -> {});
   }
 
   void asked(SessionRequest request, Consumer<SessionResponse> answer) {
-    if (!log.isCaughtUp()) {
-      String reason = "broker %s is still loading this partition".formatted(calls.self);
+    if (!applier.isCaughtUp()) {
+      String reason = "broker %s is still loading this partition".formatted(sender.self);
       answer.accept(SessionResponse.failed(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason));
     } else if (request.kind() == Kind.WATCH
         && request.position() == 0
         && open.size() >= SessionRequest.MAX_WATCHES) {
       answer.accept(SessionResponse.failed(ErrorCode.OVERLOADED, SessionRequest.TOO_MANY_WATCHES));
     } else if (open.size() >= MAX_OPEN || openBytes >= MAX_OPEN_BYTES) {
-      String reason = "%s reads already wait on broker %s".formatted(open.size(), calls.self);
+      String reason = "%s reads already wait on broker %s".formatted(open.size(), sender.self);
       answer.accept(SessionResponse.failed(ErrorCode.REQUEST_TIMED_OUT, reason));
     } else {
-      Read read = new Read(request, answer, calls.now);
+      Read read = new Read(request, answer, sender.now);
       open.add(read);
       openBytes += request.calls().remaining();
       boolean isLocal = request.kind() == Kind.READ_LOCAL || request.kind() == Kind.PEER;
       (isLocal ? behind : unconfirmed).add(read);
-      needsHighWatermark |= request.kind() == Kind.READ_LOCAL && read.offset > log.applied();
+      needsHighWatermark |= request.kind() == Kind.READ_LOCAL && read.offset > applier.applied();
     }
   }
 
   /** Ends the handling of an input. */
   void advance() {
-    if ((needsHighWatermark || !unconfirmed.isEmpty()) && pacer.tryStart(0, false, calls.now)) {
+    if ((needsHighWatermark || !unconfirmed.isEmpty()) && pacer.tryStart(0, false, sender.now)) {
       List<Read> round = unconfirmed;
       unconfirmed = new ArrayList<>();
       needsHighWatermark = false;
-      long startedAt = calls.now;
+      long startedAt = sender.now;
       // Both bring the high watermark, but only the latest offset waits for the other followers.
       Position position = round.isEmpty() ? Position.EARLIEST : Position.LATEST;
-      calls.ask(
-          new ListOffsetsRequest(log.partition(), -1, position, -1),
+      sender.ask(
+          new ListOffsetsRequest(applier.partition(), -1, position, -1),
           response -> confirmed(round, startedAt, response));
     }
     if (hasWork()) {
-      turn.run(this::work);
+      timeSlice.run(this::work);
     }
   }
 
   private boolean hasWork() {
-    return log.isComplete()
-        && (!changed.isEmpty() || !behind.isEmpty() && behind.peek().offset <= log.applied());
+    return applier.isComplete()
+        && (!changed.isEmpty() || !behind.isEmpty() && behind.peek().offset <= applier.applied());
   }
 
   private void work() {
-    while (hasWork() && !turn.isOver(turn.now())) {
+    while (hasWork() && !timeSlice.isOver(timeSlice.now())) {
       if (changed.isEmpty()) {
         begin(behind.remove());
       } else {
@@ -152,12 +152,12 @@ final class StandbyReadQueue {
   }
 
   long nextDeadline() {
-    return pacer.nextDeadline(calls.now);
+    return pacer.nextDeadline(sender.now);
   }
 
   private void confirmed(List<Read> round, long startedAt, ListOffsetsResponse response) {
     if (response.error() == ErrorCode.NONE && !round.isEmpty()) {
-      pacer.ended(startedAt, 0, 0, calls.now);
+      pacer.ended(startedAt, 0, 0, sender.now);
     } else {
       pacer.dropped(startedAt);
     }
@@ -181,7 +181,7 @@ final class StandbyReadQueue {
         || read.queries.size() != 1) {
       query(read);
     } else if (open.contains(read)) {
-      read.endWatch = log.guarded.watch(read.queries.get(0), position, () -> changed.add(read));
+      read.endWatch = applier.guarded.watch(read.queries.get(0), position, () -> changed.add(read));
     }
   }
 
@@ -191,27 +191,27 @@ final class StandbyReadQueue {
     }
     read.answers = new ByteBuffer[read.queries.size()];
     if (read.queries.isEmpty()) {
-      finish(read, SessionResponse.of(log.applied(), List.of()));
+      finish(read, SessionResponse.of(applier.applied(), List.of()));
     }
-    long until = turn.now() + TimeSlice.NANOS;
+    long until = timeSlice.now() + TimeSlice.NANOS;
     for (int i = 0; i < read.queries.size(); i++) {
       int index = i;
       if (i > 0
-          && (read.answerBytes > log.maxBytes()
+          && (read.answerBytes > applier.maxBytes()
               || i - read.answered >= MAX_LOADING
-              || turn.now() >= until)) {
+              || timeSlice.now() >= until)) {
         answered(read, index, null);
       } else if (read.request.kind() == Kind.PEER) {
-        log.guarded.askedByPeer(read.queries.get(i), it -> answered(read, index, it));
+        applier.guarded.askedByPeer(read.queries.get(i), it -> answered(read, index, it));
       } else {
-        log.guarded.query(read.queries.get(i), it -> answered(read, index, it));
+        applier.guarded.query(read.queries.get(i), it -> answered(read, index, it));
       }
     }
   }
 
   /** Keeps only about as many answers as one response takes. The client asks again for the rest. */
   private void answered(Read read, int index, ByteBuffer answer) {
-    if (answer != null && (index == 0 || read.answerBytes <= log.maxBytes())) {
+    if (answer != null && (index == 0 || read.answerBytes <= applier.maxBytes())) {
       read.answers[index] = answer;
       read.answerBytes += answer.remaining();
     }
@@ -219,20 +219,20 @@ final class StandbyReadQueue {
       return;
     }
     List<ByteBuffer> first = Arrays.stream(read.answers).takeWhile(Objects::nonNull).toList();
-    if (first.isEmpty() || !log.isComplete()) {
-      String reason = "broker %s cannot serve this state now".formatted(calls.self);
+    if (first.isEmpty() || !applier.isComplete()) {
+      String reason = "broker %s cannot serve this state now".formatted(sender.self);
       fail(read, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason);
     } else {
       finish(
           read,
-          SessionResponse.of(log.applied(), LengthPrefixedList.fitting(first, log.maxBytes())));
+          SessionResponse.of(applier.applied(), LengthPrefixedList.fitting(first, applier.maxBytes())));
     }
   }
 
   private boolean isDoubtful(Read read) {
     return read.request.kind() == Kind.READ_LOCAL
         && !read.isConfirmed
-        && calls.now - read.arrivedAt >= DOUBT_NANOS;
+        && sender.now - read.arrivedAt >= DOUBT_NANOS;
   }
 
   void timePassed() {
@@ -241,12 +241,12 @@ final class StandbyReadQueue {
     }
     List<Read> late =
         open.stream()
-            .takeWhile(it -> calls.now - it.arrivedAt >= SessionRequest.WATCH_NANOS)
+            .takeWhile(it -> sender.now - it.arrivedAt >= SessionRequest.WATCH_NANOS)
             .toList();
     for (Read read : late) {
       boolean hasBegun = read.answers != null && read.request.kind() != Kind.PEER;
-      if (calls.now - read.arrivedAt >= (hasBegun ? QUERY_TIMEOUT_NANOS : TIMEOUT_NANOS)) {
-        fail(read, ErrorCode.REQUEST_TIMED_OUT, "broker %s is behind".formatted(calls.self));
+      if (sender.now - read.arrivedAt >= (hasBegun ? QUERY_TIMEOUT_NANOS : TIMEOUT_NANOS)) {
+        fail(read, ErrorCode.REQUEST_TIMED_OUT, "broker %s is behind".formatted(sender.self));
       } else if (read.endWatch != null) {
         changed.add(read);
       }

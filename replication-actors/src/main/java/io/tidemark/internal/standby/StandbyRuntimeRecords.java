@@ -8,8 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The records that the runtime of standbys writes for itself, and their committed state. Their keys
- * have the bytes 0, 0 and a letter.
+ * Defines and applies the bookkeeping records that share a partition's log with the records of a state machine or the journal. They store what must survive a failover besides the state itself: client sessions, the code version that all replicas have reached, and the {@link RevisionMapping}. Their keys begin with two zero bytes and a letter, which keeps them apart from the state's own keys.
  */
 public final class StandbyRuntimeRecords {
   private static final byte MARKER = 'l';

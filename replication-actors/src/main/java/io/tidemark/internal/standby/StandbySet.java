@@ -12,8 +12,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Decides which standbys run on a node, which metadata they get, and how long they count as loaded.
- * One runs for each local replica of a hosted topic.
+ * Decides which {@code Standby} instances run on a node. Each maintains the in-memory state of one local replica of a state machine or journal topic that the node has initialized.
+ *
+ * <p>It passes on only the metadata changes that concern an instance, because the instance's mailbox grows while an application handler blocks. It also tracks which instances have caught up with their logs, so that the controller can prefer them as leaders.
  */
 public final class StandbySet {
   private static final long LOADED_NANOS = 3_000_000_000L;
@@ -47,15 +48,15 @@ public final class StandbySet {
     MetadataImage before = image;
     image = newer.nextOffset() < image.nextOffset() ? image : newer;
     boolean hasNewRoutes = !running.isEmpty() && !routesIn(before).equals(routesIn(image));
-    List<PartitionId> stopped = running.keySet().stream().filter(it -> !isHere(it)).toList();
+    List<PartitionId> stopped = running.keySet().stream().filter(partitionId -> !isHere(partitionId)).toList();
     stopped.forEach(running::remove);
     stopped.forEach(loadedUntil::remove);
     List<PartitionId> told =
         topics.stream()
             .flatMap(topic -> image.partitionsOf(topic).stream())
-            .filter(it -> isHere(it) && (hasNews(it) || (hasNewRoutes && sendsMessages(it))))
+            .filter(partitionId -> isHere(partitionId) && (hasNews(partitionId) || (hasNewRoutes && sendsMessages(partitionId))))
             .toList();
-    told.forEach(it -> running.put(it, image));
+    told.forEach(partitionId -> running.put(partitionId, image));
     return new Changes(stopped, told);
   }
 
@@ -64,7 +65,7 @@ public final class StandbySet {
     Map<PartitionId, Integer> epochs = new HashMap<>();
     for (String topic : image.hostings().keySet()) {
       if (TopicName.isOfMachines(topic)) {
-        image.partitionsOf(topic).forEach(it -> epochs.put(it, image.partition(it).leaderEpoch()));
+        image.partitionsOf(topic).forEach(partitionId -> epochs.put(partitionId, image.partition(partitionId).leaderEpoch()));
       }
     }
     return epochs;
@@ -106,7 +107,7 @@ public final class StandbySet {
 
   /** The partitions whose standbys could lead at once. */
   public List<PartitionId> loaded(long now) {
-    return running.keySet().stream().filter(it -> loadedUntil.getOrDefault(it, now) > now).toList();
+    return running.keySet().stream().filter(partitionId -> loadedUntil.getOrDefault(partitionId, now) > now).toList();
   }
 
   /** The newest metadata. */

@@ -3,7 +3,7 @@ package io.tidemark.internal.standby;
 import io.tidemark.internal.protocol.PartitionId;
 
 /**
- * One replica of a kind with hot standbys, for monitoring.
+ * A monitoring snapshot of the in-memory state on one replica of a state machine or journal partition.
  *
  * @param leads whether it runs commands
  * @param loaded whether it could lead at once

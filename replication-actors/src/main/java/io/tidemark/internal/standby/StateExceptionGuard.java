@@ -8,14 +8,14 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * Passes the calls of clients to a state, so that an exception fails only its own call.
+ * Wraps clients' commands and queries to a {@link ReplicatedState}, so that an exception fails only the request that caused it.
  *
- * <p>A command may throw after it has appended records. Its leader then drops all that is not
- * committed, and starts again. The clients repeat their commands. The failed one does not run
- * again: its session stores a refusal.
+ * <p>A command may throw after it has appended records, so the leader must drop its uncommitted changes and start again, and clients retry their commands. This class remembers the failed command and answers its retry with an error. Otherwise that command would restart the leader again and again.
  */
 final class StateExceptionGuard {
-  /** One that is forgotten only throws once more. */
+  /**
+ * How many failed commands are remembered. A forgotten command merely throws once more.
+ */
   private static final int MAX_FAILED = 1_000;
 
   private record Command(long session, long number) {}

@@ -3,13 +3,12 @@ package io.tidemark.internal.standby;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
 
 /**
- * Bounds one kind of a standby's work (M24). When that has had the thread for 20 ms in total, it
- * pauses until the inputs that already wait are handled. A running handler is never interrupted.
+ * Keeps one kind of work, such as commands or queries, from monopolizing the actor that runs a replicated state. After the work has used 20 ms in total, it pauses until the messages already in the mailbox are handled (M24). A running handler is never interrupted.
  */
 public final class TimeSlice {
   public static final long NANOS = 20_000_000;
 
-  private final CoordinatorRequestSender calls;
+  private final CoordinatorRequestSender sender;
   private final Runnable resumed;
   private long used;
   private long beganAt;
@@ -17,8 +16,8 @@ public final class TimeSlice {
   /**
    * @param resumed runs when the next turn is due
    */
-  public TimeSlice(CoordinatorRequestSender calls, Runnable resumed) {
-    this.calls = calls;
+  public TimeSlice(CoordinatorRequestSender sender, Runnable resumed) {
+    this.sender = sender;
     this.resumed = resumed;
   }
 
@@ -29,7 +28,7 @@ public final class TimeSlice {
     work.run();
     used += now() - beganAt;
     if (used >= NANOS && !hasYielded) {
-      calls.yieldThen(
+      sender.yieldThen(
           () -> {
             used = 0;
             resumed.run();
@@ -44,7 +43,7 @@ public final class TimeSlice {
 
   /** The time of the input, and what the work has taken since. */
   long now() {
-    return calls.now + calls.sinceInput.getAsLong();
+    return sender.now + sender.sinceInput.getAsLong();
   }
 
   boolean isOver(long now) {

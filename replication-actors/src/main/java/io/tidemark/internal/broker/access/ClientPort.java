@@ -7,7 +7,9 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** A node's port for clients that speak another protocol than Tidemark's. */
+/**
+ * A network listener for clients of another protocol, such as Kafka's. Implementations live in optional modules, and this interface lets a node start them without depending on those modules.
+ */
 public interface ClientPort extends AutoCloseable {
 
   /** Brings such a port from a module of its own; found by {@link java.util.ServiceLoader}. */

@@ -23,18 +23,15 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A broker whose answers arrive on the thread of a port for clients. The work that follows an
- * answer grows with the client's request, and must not delay replicas, coordinators or heartbeats.
+ * Wraps a {@link BrokerApi} so that response callbacks run on the thread of the network listener that serves the client. Processing the response to a large request could otherwise delay replicas, coordinators or heartbeats.
  *
- * <p>Answers to writes and fetches stay on the replica's thread. Each causes constant work, and a
- * change of threads for each partition would cost more than that. Answers to sessions stay on the
- * standby's thread, which has just built them.
+ * <p>Produce and fetch responses stay on the replica's thread, because switching threads for each partition would cost more than handling them. Responses from state machines and the journal also stay on the thread that built them.
  *
  * @param thread runs a task on the port's thread
  */
 public record ResponseDispatchingBroker(Consumer<Runnable> thread, BrokerApi broker)
     implements BrokerApi {
-  private <T> Consumer<T> moved(Consumer<T> answer) {
+  private <T> Consumer<T> onListenerThread(Consumer<T> answer) {
     return response -> thread.accept(() -> answer.accept(response));
   }
 
@@ -57,7 +54,7 @@ public record ResponseDispatchingBroker(Consumer<Runnable> thread, BrokerApi bro
   public <A extends ReplicaResponse> void ask(
       Caller caller, ReplicaRequest<A> request, Consumer<A> answer) {
     boolean stays = request instanceof FetchRequest || request instanceof SessionRequest;
-    broker.ask(caller, request, stays ? answer : moved(answer));
+    broker.ask(caller, request, stays ? answer : onListenerThread(answer));
   }
 
   @Override
@@ -71,33 +68,33 @@ public record ResponseDispatchingBroker(Consumer<Runnable> thread, BrokerApi bro
       IsolationLevel isolation,
       Duration limit,
       Consumer<Optional<PartitionId>> ready) {
-    broker.await(beyond, isolation, limit, moved(ready));
+    broker.await(beyond, isolation, limit, onListenerThread(ready));
   }
 
   @Override
   public void group(Caller caller, GroupRequest request, Consumer<GroupResponse> answer) {
-    broker.group(caller, request, moved(answer));
+    broker.group(caller, request, onListenerThread(answer));
   }
 
   @Override
   public void control(
       Caller caller, ControllerRequest request, Consumer<ControllerResponse> answer) {
-    broker.control(caller, request, moved(answer));
+    broker.control(caller, request, onListenerThread(answer));
   }
 
   @Override
   public void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> answer) {
-    broker.describeTopic(caller, topic, moved(answer));
+    broker.describeTopic(caller, topic, onListenerThread(answer));
   }
 
   @Override
   public void describeReplica(
       Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> answer) {
-    broker.describeReplica(caller, partition, moved(answer));
+    broker.describeReplica(caller, partition, onListenerThread(answer));
   }
 
   @Override
   public void status(Consumer<BrokerStatus> answer) {
-    broker.status(moved(answer));
+    broker.status(onListenerThread(answer));
   }
 }

@@ -142,11 +142,11 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
   private final Consumer<BrokerEffect.RegistrationRejected> refused;
   private final LocalReplicas running;
   private final LogFileOperations disk;
-  private final LogFileEffectExecutor diskWork;
+  private final LogFileEffectExecutor logFileExecutor;
   private final BrokerCore core;
   private final TimerScheduler<BrokerMessage> timers;
   private final ClusterClock clock = ClusterClock.get(getContext().getSystem());
-  private final BrokerStatusCollector board = new BrokerStatusCollector();
+  private final BrokerStatusCollector statusCollector = new BrokerStatusCollector();
   private final ActorRef<ControllerAnswered> answers;
   private final ActorRef<CoordinatorRuntimeActor.Command> coordinators;
   private final TruncationSummarizer truncations = new TruncationSummarizer();
@@ -179,7 +179,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
                 setup.voters(),
                 setup.flushTimeMaxMs(),
                 UUID::randomUUID));
-    this.diskWork = new LogFileEffectExecutor(self, disk, running, context, core::nameOf);
+    this.logFileExecutor = new LogFileEffectExecutor(self, disk, running, context, core::nameOf);
     ActorRef<BrokerMessage> broker = context.getSelf();
     disk.onDamage((partition, reason) -> broker.tell(new DamageFound(partition, reason)));
     this.answers = context.messageAdapter(ControllerAnswered.class, WrappedControllerResponse::new);
@@ -227,7 +227,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
         .onMessage(WrappedControllerResponse.class, this::onControllerResponse)
         .onMessage(ReplicaNotice.class, this::onNotice)
         .onMessage(
-            LogFileEffectExecutor.Ended.class, it -> diskWork.ended(it).map(this::run).orElse(this))
+            LogFileEffectExecutor.Ended.class, it -> logFileExecutor.ended(it).map(this::run).orElse(this))
         .onMessage(BrokerMessage.FetchRange.class, this::onFetchRange)
         .onMessage(BrokerMessage.RangeFetched.class, this::onRangeFetched)
         .onMessage(
@@ -249,7 +249,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
 
   private Behavior<BrokerMessage> onControllerMoved(ControllerMoved moved) {
     controller = moved.transport();
-    board.controllerMoved(moved.leader());
+    statusCollector.controllerMoved(moved.leader());
     controllerObserver.accept(moved.address());
     return run(new BrokerInput.ControllerMoved(moved.leader(), controller != null));
   }
@@ -319,7 +319,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
   }
 
   private Behavior<BrokerMessage> onVotersKnown(VotersKnown known) {
-    board.votersKnown(known.voters());
+    statusCollector.votersKnown(known.voters());
     return this;
   }
 
@@ -327,12 +327,12 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
     var states =
         inspect.image().partitionsOn(self).stream()
             .map(it -> running.status(it, core.failureOf(it), core.isDamaged(it)));
-    inspect.answer().accept(board.status(states.toList(), running.maxFollowerLagMs()));
+    inspect.answer().accept(statusCollector.status(states.toList(), running.maxFollowerLagMs()));
     return this;
   }
 
   private Behavior<BrokerMessage> onTruncated(TruncationRecorder.Truncated truncated) {
-    board.truncated(truncated.records());
+    statusCollector.truncated(truncated.records());
     if (truncations.add(truncated.records())) {
       report(new BrokerEffect.Report(false, truncated.description()));
     }
@@ -387,7 +387,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
     } else if (effect instanceof BrokerEffect.Stop stop) {
       replicas.tell(stop.partition(), new PartitionReplica.Stop());
     } else if (effect instanceof BrokerEffect.LogFileEffect onLogs) {
-      diskWork.perform(onLogs);
+      logFileExecutor.perform(onLogs);
     } else if (effect instanceof BrokerEffect.Left) {
       leaving.forEach(waiting -> waiting.tell(new Left()));
       leaving.clear();
@@ -425,7 +425,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
   }
 
   private void report(BrokerEffect.Report report) {
-    board.reported(report, System.currentTimeMillis());
+    statusCollector.reported(report, System.currentTimeMillis());
     if (report.error()) {
       logger.error(report.message());
     } else {

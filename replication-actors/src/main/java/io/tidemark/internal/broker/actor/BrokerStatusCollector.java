@@ -8,7 +8,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 
-/** Keeps the parts of a {@link BrokerStatus} that no decision of the broker needs. */
+/**
+ * Collects what the broker's actor needs only for monitoring: recent log lines, the current controller and voters, and the number of truncated records. Keeping these parts of {@link BrokerStatus} here keeps them out of the broker's decision logic.
+ */
 final class BrokerStatusCollector {
   private static final int MAX_NOTICES = 50;
 

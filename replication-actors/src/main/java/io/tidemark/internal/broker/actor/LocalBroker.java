@@ -47,7 +47,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContextExecutor;
 
-/** The API of this process's broker. It forwards each request to the responsible actor. */
+/**
+ * Implements {@link BrokerApi}, through which network listeners and management code reach the broker in their own process. It authorizes each request and forwards it to the partition's replica or to the broker's actor.
+ */
 public final class LocalBroker implements BrokerApi {
   private static final Logger LOG = LoggerFactory.getLogger(NodeLoggerNames.BROKER);
 
@@ -145,7 +147,9 @@ public final class LocalBroker implements BrokerApi {
         });
   }
 
-  /** A module's fault stays its own: it must not end the replica that answers. */
+  /**
+ * Catches exceptions from the caller's callback, which would otherwise stop the responding actor.
+ */
   private static <T> Consumer<T> guarded(Consumer<T> answer) {
     return response -> {
       try {

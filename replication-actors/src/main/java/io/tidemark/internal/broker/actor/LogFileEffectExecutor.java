@@ -25,7 +25,9 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Executes a broker's effects on the files of its logs, and sends the results to the broker. */
+/**
+ * Repairs, quarantines and deletes log files as the broker's decision logic requests, and exchanges lost batches with other brokers. The file operations run in the background so that they cannot delay heartbeats, and their results return to the broker's actor as messages. A log is moved or deleted only after its replica has stopped.
+ */
 final class LogFileEffectExecutor {
   private static final Logger LOG = LoggerFactory.getLogger(NodeLoggerNames.BROKER);
 

@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 
-/** Works on the files of this node's replicas, on other threads than the caller's. */
+/**
+ * The file operations with which a broker repairs and deletes partition logs, or quarantines a corrupt log by moving it to a separate folder. They run on background threads, so that a hanging disk cannot block the broker's actor.
+ */
 public interface LogFileOperations {
   /** See {@code BrokerEffect.RepairLog}. Never fails. */
   CompletionStage<RepairProgress> mend(

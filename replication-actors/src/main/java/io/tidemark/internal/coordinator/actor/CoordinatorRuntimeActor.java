@@ -36,7 +36,7 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
- * The actor that runs a {@link CoordinatorCore}. After a restart, it reads the state from the logs.
+ * Provides the timers, messaging and background threads for a {@link CoordinatorCore}, which makes the decisions but performs no I/O. A broker has one such actor for all its group and transaction coordinators, and one for each local replica of a state machine or journal partition. After a restart, the new core rebuilds its state from the partitions' logs.
  */
 public final class CoordinatorRuntimeActor
     extends AbstractBehavior<CoordinatorRuntimeActor.Command> {
@@ -152,7 +152,8 @@ public final class CoordinatorRuntimeActor
   }
 
   private Behavior<Command> onDrain(Drain drain) {
-    // More than one, since a restart drops messages. But not all: commits must get their turn.
+    // Take several requests, because a restart may have dropped their Drain messages. Do not take
+    // all, because commit notifications in the mailbox would starve.
     for (int i = 0; i < MAX_DRAINED; i++) {
       Asked next = drain.next().get();
       if (next == null) {

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Decides which assignor the members of a classic group use. */
+/**
+ * Chooses the partition assignor for a group that uses Kafka's classic (JoinGroup and SyncGroup) protocol. Members may be configured with different assignors, so each votes for its favourite among those that all members support.
+ */
 final class ClassicAssignorSelection {
   private ClassicAssignorSelection() {}
 

@@ -20,13 +20,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The members of a group that use Kafka's classic protocol: consumers, Kafka Connect and Kafka
- * Streams. Their leader assigns the work, and the coordinator passes bytes between them. Only while
- * the group also has other members, the coordinator assigns in the leader's place.
+ * Runs the rebalances for those members of one group that use Kafka's classic (JoinGroup and SyncGroup) protocol, such as consumers, Kafka Connect and Kafka Streams.
  *
- * <p>States: empty → preparing (all join) → completing (the leader assigns) → stable. A change of
- * the members leads back to preparing, or to empty. When the coordinator assigns, stable follows
- * preparing.
+ * <p>When the membership changes, all members must join again (PREPARING_REBALANCE). One of them, the group leader, then computes the assignments (COMPLETING_REBALANCE), which the coordinator distributes as opaque bytes (STABLE). If the group also has members of other protocols, which the group leader cannot see, the coordinator computes the assignments instead.
  *
  * <p>Invariant: a generation is in the log before a member learns of it, and has one assignment.
  */
@@ -136,23 +132,23 @@ final class ClassicGroup {
   }
 
   /** Null for a member of the current generation. */
-  Failed refuseOutdated(String memberId, int claimed) {
-    Failed stranger = rejectUnknownMember(memberId);
-    if (stranger != null) {
-      return stranger;
+  Failed refuseOutdated(String memberId, int claimedGeneration) {
+    Failed unknownMember = rejectUnknownMember(memberId);
+    if (unknownMember != null) {
+      return unknownMember;
     }
-    if (claimed != generation) {
+    if (claimedGeneration != generation) {
       return new Failed(
           ErrorCode.ILLEGAL_GENERATION,
           "group '%s' has generation %s, not %s; join again"
-              .formatted(groupId, generation, claimed));
+              .formatted(groupId, generation, claimedGeneration));
     }
     return null;
   }
 
   /** Renews a member's session. Returns null unless it must join again. */
-  Failed heartbeat(String memberId, int claimed, long now) {
-    Failed refusal = refuseOutdated(memberId, claimed);
+  Failed heartbeat(String memberId, int claimedGeneration, long now) {
+    Failed refusal = refuseOutdated(memberId, claimedGeneration);
     if (refusal != null) {
       return refusal;
     }
@@ -162,9 +158,9 @@ final class ClassicGroup {
 
   void join(JoinGroup request, Consumer<GroupResponse> answer, long now) {
     ClassicMembership joining = request.member();
-    Failed stranger = rejectUnknownMember(joining.id());
-    if (stranger != null && !request.isNew()) {
-      answer.accept(stranger);
+    Failed unknownMember = rejectUnknownMember(joining.id());
+    if (unknownMember != null && !request.isNew()) {
+      answer.accept(unknownMember);
       return;
     }
     ClassicMember member = find(joining.id());
@@ -279,9 +275,9 @@ final class ClassicGroup {
 
   /** An operator may name a static member by its instance alone. */
   GroupResponse leave(String memberId, long now) {
-    Failed stranger = rejectUnknownMember(memberId);
-    if (stranger == UNKNOWN || (stranger == FENCED && !ClassicMemberIds.isInstance(memberId))) {
-      return stranger;
+    Failed unknownMember = rejectUnknownMember(memberId);
+    if (unknownMember == UNKNOWN || (unknownMember == FENCED && !ClassicMemberIds.isInstance(memberId))) {
+      return unknownMember;
     }
     remove(List.of(find(memberId)), now);
     return new Done(ErrorCode.NONE);

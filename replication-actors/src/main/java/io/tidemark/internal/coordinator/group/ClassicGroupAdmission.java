@@ -10,7 +10,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Decides who may join a {@link ClassicGroup}. */
+/**
+ * Validates Kafka's JoinGroup and SyncGroup requests before they change a group. It rejects a member that has no protocol in common with the others or an invalid session timeout, and requests that would exceed the group's size limits.
+ */
 final class ClassicGroupAdmission {
   private static final int MAX_PROTOCOLS = 32;
   private static final int MAX_NAME_LENGTH = 249;

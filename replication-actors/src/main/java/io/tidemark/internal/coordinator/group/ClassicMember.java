@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** A member of a {@code ClassicGroup}, with the request that it waits for. */
+/**
+ * The coordinator's state for one member of Kafka's classic group protocol: its subscription, assignment and session deadline, and the JoinGroup or SyncGroup response that it awaits during a rebalance.
+ */
 final class ClassicMember {
   static final Failed REJOIN =
       new Failed(ErrorCode.REBALANCE_IN_PROGRESS, "the group is rebalancing; join again");

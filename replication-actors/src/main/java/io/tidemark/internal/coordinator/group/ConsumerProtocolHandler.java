@@ -16,8 +16,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The heartbeats of Kafka's consumers with {@code group.protocol=consumer} (KIP-848). They get
- * their partitions as native members do; {@link ConsumerProtocolMember} adds their epochs.
+ * Handles the heartbeats with which Kafka consumers join a group, receive assignments and leave when they use {@code group.protocol=consumer} (KIP-848). The coordinator assigns their partitions in the same way as for Tidemark's own consumers. {@link ConsumerProtocolMember} adds the member epochs that Kafka's protocol requires.
  */
 final class ConsumerProtocolHandler {
   private static final List<String> ASSIGNORS = List.of("", Group.UNIFORM, Group.RANGE);

@@ -21,9 +21,11 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 
 /**
- * The state of one group at its coordinator. Invariant: at most one member has a partition. When a
- * partition must move, its next member gets it only after the current one has revoked it or was
- * removed.
+ * The members, partition assignments and committed offsets of one consumer group at its coordinator.
+ *
+ * <p>Rebalancing is incremental. {@link #plan} computes a target assignment, and {@link #settle} moves towards it as partitions become free, so members keep reading the partitions that do not move.
+ *
+ * <p>Invariant: a partition is held by at most one member. Its next owner gets it only after the current owner has revoked it or was removed.
  */
 final class Group {
   /** Kafka's names for the coordinator's two ways to assign; see {@link PartitionAssignor}. */

@@ -20,8 +20,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The consumer groups of one partition of the internal topic, as a state machine of the coordinator
- * runtime.
+ * Coordinates the consumer groups whose IDs map to one partition of the internal groups topic. It dispatches each request to the handler for its protocol, and rebuilds the groups from the partition's records after a failover. The enclosing {@link Coordinator} takes care of writing and committing those records.
  */
 public final class GroupCoordinator
     implements CoordinatorShard<GroupRequest, GroupResponse, GroupRecord> {
@@ -37,8 +36,8 @@ public final class GroupCoordinator
   private final ClassicProtocolHandler classic;
   private final ConsumerProtocolHandler consumers;
   private final GroupAdministration administration;
-  private final GroupPrincipalLimits owners;
-  private final MemberRecordReader members = new MemberRecordReader();
+  private final GroupPrincipalLimits principalLimits;
+  private final MemberRecordReader memberReader = new MemberRecordReader();
   private boolean leads;
 
   private GroupCoordinator(
@@ -46,7 +45,7 @@ public final class GroupCoordinator
     this.epoch = epoch;
     this.groups = new GroupRegistry(epoch, settings, log);
     this.classic = new ClassicProtocolHandler(groups, settings);
-    this.owners = new GroupPrincipalLimits(epoch, settings.maxGroups(), groups, log);
+    this.principalLimits = new GroupPrincipalLimits(epoch, settings.maxGroups(), groups, log);
     this.consumers = new ConsumerProtocolHandler(groups);
     this.administration = new GroupAdministration(epoch, groups, log);
     this.transactions = new TransactionalOffsetCommits(epoch, partition, groups, settings, log);
@@ -68,7 +67,7 @@ public final class GroupCoordinator
 
   @Override
   public void load(GroupRecord record) {
-    members.read(record).ifPresent(this::restore);
+    memberReader.read(record).ifPresent(this::restore);
     if (record instanceof GroupRecord.OffsetsDeleted deleted) {
       administration.apply(deleted);
     } else if (record instanceof GroupRecord.OffsetsCommitted offsets) {
@@ -79,9 +78,9 @@ public final class GroupCoordinator
       groups.load(idle);
     } else if (record instanceof GroupRecord.GroupExpired expired) {
       groups.load(expired);
-      owners.load(expired);
+      principalLimits.load(expired);
     } else if (record instanceof GroupRecord.GroupOwned owned) {
-      owners.load(owned);
+      principalLimits.load(owned);
     } else if (!(record instanceof GroupRecord.CoordinatorStarted
         || record instanceof GroupRecord.GroupChanged
         || record instanceof GroupRecord.MembersChanged)) {
@@ -96,8 +95,8 @@ public final class GroupCoordinator
 
   @Override
   public void lead(long firstOffset, long now) {
-    members.largeGroups().forEach(this::restore);
-    members.clear();
+    memberReader.largeGroups().forEach(this::restore);
+    memberReader.clear();
     leads = true;
     groups.loaded(firstOffset << VERSION_BITS, now);
   }
@@ -108,7 +107,7 @@ public final class GroupCoordinator
     if (invalid != null) {
       answer.accept(invalid);
     } else if (request instanceof GroupRequest.WithPrincipal signed) {
-      owners.on(signed, answer, () -> on(signed.request(), answer, now));
+      principalLimits.on(signed, answer, () -> on(signed.request(), answer, now));
     } else if (request instanceof GroupRequest.JoinGroup join) {
       classic.join(join, answer, now);
     } else if (request instanceof GroupRequest.SyncGroup sync) {
@@ -167,7 +166,7 @@ public final class GroupCoordinator
     groups.timePassed(now, wallClockMs);
     transactions.timePassed(now);
     if (leads) {
-      owners.forgetRemovedGroups();
+      principalLimits.forgetRemovedGroups();
     }
   }
 
@@ -183,7 +182,7 @@ public final class GroupCoordinator
 
   @Override
   public Map<CapacityLimit, Double> usedRatios() {
-    return groups.usedRatios(owners.usedRatio());
+    return groups.usedRatios(principalLimits.usedRatio());
   }
 
   @Override
@@ -193,6 +192,6 @@ public final class GroupCoordinator
 
   @Override
   public List<GroupRecord> stateOf(String groupId) {
-    return owners.withOwner(groupId, groups.wholeState(groupId));
+    return principalLimits.withOwner(groupId, groups.wholeState(groupId));
   }
 }

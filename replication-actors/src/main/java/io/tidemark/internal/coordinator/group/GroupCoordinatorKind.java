@@ -19,7 +19,9 @@ import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** The coordinators of consumer groups. */
+/**
+ * Tells a broker's coordinator runtime how to run {@link GroupCoordinator}: which internal topic stores the consumer groups, which partition handles a request, and how records are encoded.
+ */
 public record GroupCoordinatorKind(GroupSettings settings)
     implements CoordinatorKind<GroupRequest, GroupResponse, GroupRecord> {
   @Override

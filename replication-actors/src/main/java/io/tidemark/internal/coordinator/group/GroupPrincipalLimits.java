@@ -11,13 +11,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Counts each group for the principal that created it, so that none can take all the room. */
+/**
+ * Limits how many consumer groups each principal (authenticated user) can create at a coordinator, so that one user cannot lock the others out. Each group's creator is written to the log, so the counts survive a failover. {@link PrincipalLimits} defines the limit.
+ */
 final class GroupPrincipalLimits {
   private final int epoch;
   private final int maxGroups;
   private final GroupRegistry groups;
   private final CoordinatorLog<GroupRecord> log;
-  private final PrincipalLimits shares = new PrincipalLimits();
+  private final PrincipalLimits limits = new PrincipalLimits();
 
   GroupPrincipalLimits(
       int epoch, int maxGroups, GroupRegistry groups, CoordinatorLog<GroupRecord> log) {
@@ -28,11 +30,11 @@ final class GroupPrincipalLimits {
   }
 
   void load(GroupRecord.GroupOwned record) {
-    shares.put(record.groupId(), record.principal());
+    limits.put(record.groupId(), record.principal());
   }
 
   void load(GroupRecord.GroupExpired record) {
-    shares.remove(record.groupId());
+    limits.remove(record.groupId());
   }
 
   /**
@@ -45,12 +47,12 @@ final class GroupPrincipalLimits {
       execute.run();
       return;
     }
-    if (!shares.hasRoom(principal, maxGroups - groups.ids().size())) {
+    if (!limits.hasRoom(principal, maxGroups - groups.ids().size())) {
       answer.accept(
           signed.refused(
               ErrorCode.GROUP_MAX_SIZE_REACHED,
               "the coordinator has %s of at most %s groups, and %s of them are this principal's; a principal gets half of the room that others leave, so delete unused groups"
-                  .formatted(groups.ids().size(), maxGroups, shares.countOf(principal))));
+                  .formatted(groups.ids().size(), maxGroups, limits.countOf(principal))));
       return;
     }
     if (signed.request() instanceof GroupRequest.CommitInTransaction) {
@@ -59,18 +61,18 @@ final class GroupPrincipalLimits {
     }
     execute.run();
     if (groups.get(id) != null) {
-      shares.put(id, principal);
+      limits.put(id, principal);
       log.append(() -> new GroupRecord.GroupOwned(epoch, id, principal));
     }
   }
 
   void forgetRemovedGroups() {
-    shares.retain(groups.ids());
+    limits.retain(groups.ids());
   }
 
   /** Adds the owner to the records of a group's whole state. */
   List<GroupRecord> withOwner(String id, List<GroupRecord> state) {
-    int principal = shares.principalOf(id);
+    int principal = limits.principalOf(id);
     if (state.isEmpty() || principal == ProducerIds.NO_PRINCIPAL) {
       return state;
     }
@@ -80,6 +82,6 @@ final class GroupPrincipalLimits {
   }
 
   double usedRatio() {
-    return shares.usedRatio(groups.ids().size(), maxGroups);
+    return limits.usedRatio(groups.ids().size(), maxGroups);
   }
 }

@@ -36,8 +36,9 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /**
- * The groups of one coordinator. Changes are passed on to be written to the log, and answers must
- * wait for that.
+ * Holds all consumer groups of one group coordinator, enforces their size limits, and expires silent members and unused groups. It also handles offset commits and the heartbeats of Tidemark's own consumers. The handlers for Kafka's group protocols work on the same groups through this class.
+ *
+ * <p>Each change takes effect in memory at once and is queued for the coordinator's log. The enclosing {@code Coordinator} delays responses until the change is committed.
  */
 final class GroupRegistry {
   /** A group without members and offsets is shown for so long, as in Kafka. */
@@ -45,7 +46,9 @@ final class GroupRegistry {
 
   private static final int GROUP_BYTES = 1 << 10;
 
-  /** Of members and offsets in the heap to their records. */
+  /**
+ * The estimated heap size of members and offsets, as a multiple of their size in the log.
+ */
   private static final int HEAP_RATIO = 3;
 
   private final int epoch;
@@ -336,6 +339,7 @@ final class GroupRegistry {
       return refusal;
     }
     if (isNative) {
+      // A delayed or repeated commit must not overwrite the offsets of a later one.
       if (commit.sequence() <= member.commitSequence) {
         return new Done(ErrorCode.NONE);
       }
@@ -602,7 +606,8 @@ final class GroupRegistry {
     if (!group.pending.isEmpty()) {
       all.add(group.pendingRecord(epoch));
     }
-    // A crash may cut this list. No member may then hold a partition without its offsets.
+    // A crash may keep only a prefix of these records. Members come after the offsets, so that no
+    // member is recovered with a partition but without its offset.
     if (group.hadMembers()) {
       members.forget(groupId);
       all.addAll(members.recordsOf(group.record(epoch)));

@@ -6,6 +6,8 @@ import io.tidemark.internal.coordinator.group.record.GroupRecord;
 import io.tidemark.internal.protocol.group.GroupResponse;
 
 /**
+ * The size limits and the offset retention of a consumer group coordinator.
+ *
  * @param maxGroups maximum number of groups per coordinator
  * @param maxMembers maximum number of members per group
  * @param maxMemberBytes maximum size of a member's ID and topics, and of its assignment, because

@@ -18,9 +18,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Classic consumers in a group that also has other members. They stay in their {@link
- * ClassicGroup}, but the coordinator assigns in place of their leader. For that, each has a proxy
- * among the group's members.
+ * Lets consumers of Kafka's classic group protocol share a group with Tidemark's own consumers or KIP-848 consumers, for example during a rolling migration.
+ *
+ * <p>A classic group leader cannot see the other members, so the coordinator assigns all partitions. It represents each classic consumer by a placeholder member, called a proxy, and passes the proxy's partitions to the consumer in a classic rebalance.
  *
  * <p>Invariant: a proxy holds every partition that its consumer may still read. It releases
  * partitions only when all classic consumers have joined and have said what they own.
@@ -101,13 +101,13 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
     for (ClassicMembership.Assigned consumer : consumers()) {
       Group.Member proxy = proxyOf(consumer);
       proxy.ofGeneration = new HashSet<>(proxy.assignment());
-      Map<String, List<Integer>> numbers = new TreeMap<>();
+      Map<String, List<Integer>> partitionsByTopic = new TreeMap<>();
       for (AssignedPartition each : group.assignment(proxy)) {
-        numbers
+        partitionsByTopic
             .computeIfAbsent(each.topic(), name -> new ArrayList<>())
             .add(each.partition().partition());
       }
-      all.put(consumer.member().id(), ConsumerProtocol.encodeAssignment(numbers));
+      all.put(consumer.member().id(), ConsumerProtocol.encodeAssignment(partitionsByTopic));
     }
     return all;
   }
@@ -138,9 +138,9 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
     return existing(subscription(consumer.member()).owned());
   }
 
-  private Set<PartitionId> existing(Map<String, List<Integer>> numbers) {
+  private Set<PartitionId> existing(Map<String, List<Integer>> partitionsByTopic) {
     Set<PartitionId> all = new HashSet<>();
-    numbers.forEach(
+    partitionsByTopic.forEach(
         (name, ofTopic) -> {
           TopicIdAndPartitionCount topic = topics.get(name);
           ofTopic.stream()

@@ -23,11 +23,11 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Commits offsets as a part of transactions (KIP-447). Like a partition's leader, it first has its
- * partition added to the transaction, so that a marker will come.
+ * Handles, at the group coordinator, offset commits that are part of a producer's transaction (KIP-447).
  *
- * <p>Invariant: the transaction coordinator's answer counts only if no marker of that producer came
- * since the question.
+ * <p>Such offsets stay pending until a commit or abort marker arrives. To be sure that one will, this class first has the transaction coordinator register or verify this partition of the groups topic as part of the transaction.
+ *
+ * <p>Invariant: that confirmation counts only if no marker for the producer has arrived since it was requested. Otherwise the transaction may already be over, and the offsets would stay pending forever.
  */
 final class TransactionalOffsetCommits {
 
@@ -44,9 +44,9 @@ final class TransactionalOffsetCommits {
   private final Set<String> withPending = new TreeSet<>();
 
   /** The producer IDs of unanswered questions. A marker removes those of its producer. */
-  private final Map<Long, Long> questions = new HashMap<>();
+  private final Map<Long, Long> verifications = new HashMap<>();
 
-  private long nextQuestion;
+  private long nextVerificationId;
 
   /** The offsets of one transaction in one group. */
   private record Held(String groupId, long producerId, short producerEpoch, long transaction) {}
@@ -75,12 +75,12 @@ final class TransactionalOffsetCommits {
   }
 
   void commit(GroupRequest.CommitInTransaction request, Consumer<GroupResponse> answer) {
-    long question = nextQuestion++;
-    questions.put(question, request.producer().producerId());
+    long verificationId = nextVerificationId++;
+    verifications.put(verificationId, request.producer().producerId());
     log.ask(
         TransactionRequest.AddPartitions.before(request.producer(), partition),
         response -> {
-          if (questions.remove(question) == null) {
+          if (verifications.remove(verificationId) == null) {
             commit(request, answer);
           } else if (response instanceof TransactionResponse.Failed failed) {
             answer.accept(
@@ -121,7 +121,7 @@ final class TransactionalOffsetCommits {
 
   GroupResponse writeMarker(WriteMarkerRequest request) {
     TransactionMarker marker = request.marker();
-    questions.values().removeIf(producerId -> producerId == marker.producerId());
+    verifications.values().removeIf(producerId -> producerId == marker.producerId());
     List<Group> concerned =
         waiting().stream().filter(it -> it.pending.of(marker.producerId()) != null).toList();
     if (concerned.isEmpty()) {

@@ -24,9 +24,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * The transactions of one partition of the internal topic, as a state machine of the coordinator
- * runtime. A request that must wait for the previous transaction's markers waits here, which saves
- * the client's pause before a retry.
+ * Coordinates Kafka-style transactions for the transactional IDs that map to one partition of the internal transactions topic. It passes requests to {@link TransactionRules}, aborts transactions that time out, and completes the decided ones after a failover.
+ *
+ * <p>A producer's next transaction cannot begin until the commit or abort markers of the previous one are written. Such a request waits here for about half a second before it is rejected, which usually saves the client a backoff and a retry.
  */
 public final class TransactionCoordinator
     implements CoordinatorShard<TransactionRequest, TransactionResponse, TransactionRecord> {
@@ -100,8 +100,8 @@ public final class TransactionCoordinator
     store
         .all()
         .values()
-        .forEach(it -> it.predatesRestore = restore.fences(it.current.producerId()));
-    store.busy().stream().filter(it -> it.state().isPrepared()).forEach(markers::send);
+        .forEach(metadata -> metadata.predatesRestore = restore.fences(metadata.current.producerId()));
+    store.busy().stream().filter(metadata -> metadata.state().isPrepared()).forEach(markers::send);
   }
 
   @Override
@@ -195,8 +195,8 @@ public final class TransactionCoordinator
   @Override
   public void nodeFenced(NodeTag node) {
     store.all().values().stream()
-        .filter(it -> NodeTag.in(it.owner.instance()).equals(node))
-        .forEach(it -> it.abandon(now + LATE_WRITE_NANOS));
+        .filter(metadata -> NodeTag.in(metadata.owner.instance()).equals(node))
+        .forEach(metadata -> metadata.abandon(now + LATE_WRITE_NANOS));
   }
 
   @Override

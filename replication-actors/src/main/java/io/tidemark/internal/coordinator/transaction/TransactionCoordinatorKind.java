@@ -18,7 +18,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The coordinators of transactions. */
+/**
+ * Tells a broker's coordinator runtime how to run {@link TransactionCoordinator}: which internal topic stores the transactions, which partition handles a request, and how records are encoded.
+ */
 public record TransactionCoordinatorKind(CoordinatorSettings settings)
     implements CoordinatorKind<TransactionRequest, TransactionResponse, TransactionRecord> {
   @Override

@@ -14,7 +14,9 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** Sends the markers of decided transactions, until each partition has confirmed its own. */
+/**
+ * Carries out the second phase of a transaction's two-phase commit. Once the coordinator's decision is committed in its log, this class sends a commit or abort marker to each partition of the transaction, and retries until the partition has confirmed it or was deleted.
+ */
 final class TransactionMarkerSender {
   private final int epoch;
   private final CoordinatorLog<TransactionRecord> log;

@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
 
-/** The state of one transactional id at its coordinator. */
+/**
+ * The transaction coordinator's state for one transactional ID: the producer that owns it, the producer ID and epoch that fence earlier owners, and the status and partitions of its latest transaction.
+ */
 final class TransactionMetadata {
   /** The last epoch that a client gets. The next one is left for its markers. */
   static final short MAX_EPOCH = Short.MAX_VALUE - 1;
@@ -49,9 +51,8 @@ final class TransactionMetadata {
   boolean predatesRestore;
 
   /**
-   * The identity when the owner's node was fenced. So an owner that lives loses one transaction at
-   * most.
-   */
+ * The producer ID and epoch at the time when the owner's node was fenced. Only their transaction is aborted, so a producer that is in fact alive loses at most one.
+ */
   private Identity abandoned = Identity.NONE;
 
   private long abandonedUntil;

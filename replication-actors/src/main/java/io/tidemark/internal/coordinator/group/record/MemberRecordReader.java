@@ -12,8 +12,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Joins the records of a {@link MemberRecordWriter}. It ignores a change whose last parts a crash
- * has cut.
+ * Reassembles the membership of consumer groups while a coordinator replays its log. {@link MemberRecordWriter} splits a change of a large group into several records. A change whose last records were lost in a crash is ignored, so it never takes effect partially.
  */
 public final class MemberRecordReader {
   private static final class Large {

@@ -17,11 +17,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Creates the records of groups' members. A small group is one {@link GroupChanged}. A large one is
- * split, and afterwards only its changed members are written. {@link MemberRecordReader} joins the
- * parts.
+ * Turns a consumer group's membership into records for the coordinator's log.
  *
- * <p>Invariant: calls come in the order of the log.
+ * <p>A small group is written as one record. A large group may exceed the maximum record size, so it is split into parts, and later changes contain only the members that differ. {@code MemberRecordReader} reassembles the group.
+ *
+ * <p>Invariant: records are created in log order, because each difference refers to the preceding state.
  */
 public final class MemberRecordWriter {
   private final int partBytes;
