@@ -47,7 +47,7 @@ public class BrokerCore {
   /**
    * @param registration describes this broker
    * @param stored replicas with data on this broker's disk
-   * @param quarantined replicas with a damaged log in the separate folder on this disk
+   * @param quarantined replicas with a damaged log in the quarantine folder on this disk
    * @param voters number of voters in the controller quorum, which is the minimum number of brokers
    * @param flushTimeMaxMs a disk hangs when a write or flush has lasted this long
    * @param uuids creates new IDs for incarnations and topics
@@ -179,7 +179,9 @@ public class BrokerCore {
     return out;
   }
 
-  /** An older controller would not answer a request that it does not know. */
+  /**
+ * Forwards a request, unless it is too new for the cluster's feature level. A controller of an older release would never answer it.
+ */
   private void requested(BrokerInput.Requested asked, long now, List<BrokerEffect> out) {
     int needed = RequiredFeatureLevel.of(asked.request());
     FeaturesImage versions = image.versions();

@@ -37,14 +37,14 @@ public sealed interface BrokerEffect {
   record Stop(PartitionId partition) implements BrokerEffect {}
 
   /**
-   * Moves a replica's log to a separate folder, so that the replica starts with an empty one. If it
+   * Moves a replica's log to a quarantine folder, so that the replica starts with an empty one. If it
    * is running, stop it first. This effect is repeated until {@code BrokerInput.LogQuarantined}
    * confirms it.
    */
   record QuarantineLog(PartitionId partition) implements LogFileEffect {}
 
   /**
-   * Does the next step in mending a log; {@code BrokerInput.RepairProgressed} has the result.
+   * Does the next step in repairing a log; {@code BrokerInput.RepairProgressed} has the result.
    *
    * @param supplied for the range that the last step lacked
    * @param stopsReplica whether the replica must be stopped. If it still runs, it is told to stop,
@@ -61,13 +61,13 @@ public sealed interface BrokerEffect {
   record SupplyRange(PartitionId partition, RegisteredBroker to, MissingRange range, int maxBytes)
       implements LogFileEffect {}
 
-  /** Deletes those files of a log in the separate folder whose records the new log has. */
+  /** Deletes those files of a log in the quarantine folder whose records the new log has. */
   record TrimQuarantined(PartitionId partition) implements LogFileEffect {}
 
-  /** Leaves a log in the separate folder to the operator: the broker never uses or deletes it. */
+  /** Leaves a log in the quarantine folder to the operator: the broker never uses or deletes it. */
   record KeepQuarantined(PartitionId partition) implements LogFileEffect {}
 
-  /** Deletes a log in the separate folder. */
+  /** Deletes a log in the quarantine folder. */
   record DeleteQuarantined(PartitionId partition) implements LogFileEffect {}
 
   /** The broker leads no partition and is in no ISR, so it can stop. */

@@ -56,7 +56,7 @@ public sealed interface BrokerInput {
       PartitionId partition, int brokerId, long from, ByteBuffer batches, boolean cleaned)
       implements BrokerInput {}
 
-  /** The replica's log was moved to the separate folder. */
+  /** The replica's log was moved to the quarantine folder. */
   record LogQuarantined(PartitionId partition) implements BrokerInput {}
 
   /**

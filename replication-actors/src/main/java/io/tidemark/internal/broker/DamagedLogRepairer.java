@@ -58,13 +58,13 @@ final class DamagedLogRepairer {
   private final Map<PartitionId, Repair> damaged = new LinkedHashMap<>();
   private final Set<PartitionId> quarantined;
 
-  /** Logs that were mended, but have not been recovered since. */
+  /** Logs that were repaired, but have not been recovered since. */
   private final Set<PartitionId> awaitingRecovery = new HashSet<>();
 
   private long trimAt;
 
   /**
-   * @param quarantined replicas with a damaged log in the separate folder on this broker's disk
+   * @param quarantined replicas with a damaged log in the quarantine folder on this broker's disk
    */
   DamagedLogRepairer(int self, Collection<PartitionId> quarantined) {
     this.self = self;
@@ -107,7 +107,9 @@ final class DamagedLogRepairer {
     return damaged.containsKey(partition);
   }
 
-  /** Returns whether the replica should leave its readers and its lead to the others. */
+  /**
+ * Returns whether the replica should go offline, so that intact replicas lead and serve consumers.
+ */
   boolean stepsAside(PartitionId partition) {
     return is(partition, it -> !it.tolerated);
   }
@@ -128,7 +130,7 @@ final class DamagedLogRepairer {
         it -> it.begun || it.attempts.stopsReplica() || it.stopped && it.attempts.isRunning());
   }
 
-  /** Returns whether the replica must stop, so that its log can be mended. */
+  /** Returns whether the replica must stop, so that its log can be repaired. */
   boolean stopsReplica(PartitionId partition) {
     return is(partition, it -> it.attempts.stopsReplica());
   }
@@ -191,7 +193,9 @@ final class DamagedLogRepairer {
     return beginning;
   }
 
-  /** Leading alone shows an election that this broker has not seen while it was recovering. */
+  /**
+ * Being the leader and the only in-sync replica also counts, because this broker may have missed the unclean election's recovery phase.
+ */
   private boolean mayBeElectedUncleanly(PartitionState state) {
     return state.recovering() || state.leader() == self && state.isr().size() == 1;
   }

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 
 /**
  * Tracks which of this broker's replicas have a working log. If a log fails, only that replica goes
- * offline (KIP-112). It is restarted with its own back-off, and the controller is notified. A pure
+ * offline (KIP-112). It is restarted with its own backoff, and the controller is notified. A pure
  * core.
  *
  * <p>Invariant: a replica never leads again in an epoch in which its log failed. Its followers may
@@ -166,7 +166,7 @@ final class LogFailureTracker {
         }
       } else if (repairs.stepsAside(partition)
           && (isAbandoned || OfflineReplicas.hasOtherInSyncReplica(image, partition, self))) {
-        // A replica that is being mended stays eligible: it may be the best one that is left.
+        // A replica that is being repaired stays eligible: it may be the best one that is left.
         if (repairs.isReplaceable(partition) && !isAbandoned) {
           damaged.add(partition);
         } else if (!isOffline && (failureOf(partition) != null || mayLeave(image, partition))) {
@@ -189,7 +189,9 @@ final class LogFailureTracker {
         new ReportReplicas(self, brokerEpoch, first(offline), first(damaged), first(online)));
   }
 
-  /** All other replicas of this broker work, and the controller knows that. */
+  /**
+ * The replicas whose status may need reporting: those that have failed, are damaged, or are offline in the metadata.
+ */
   private List<PartitionId> suspects(MetadataImage image, DamagedLogRepairer repairs) {
     return Stream.of(failed.keySet(), repairs.damaged(), reportedOffline.all())
         .flatMap(Set::stream)
@@ -198,7 +200,9 @@ final class LogFailureTracker {
         .toList();
   }
 
-  /** A follower that still works must not stop the writes. A leader's readers have no other way. */
+  /**
+ * Returns whether a damaged but running replica may go offline. A follower stays if the ISR would otherwise fall below its minimum and block writes. A leader always leaves, because its consumers cannot read past the damage.
+ */
   private boolean mayLeave(MetadataImage image, PartitionId partition) {
     PartitionState state = image.partition(partition);
     return state.leader() == self

@@ -29,7 +29,7 @@ public interface CoordinatorLog<R> {
    * Sends a request to the controller, a leader or another coordinator, when all records appended
    * so far are committed.
    *
-   * @param answer gets exactly one answer, perhaps a time-out, unless this coordinator stops first
+   * @param answer gets exactly one answer, perhaps a timeout, unless this coordinator stops first
    * @param <T> type of the response
    */
   <T extends Response> void ask(Request<T> request, Consumer<T> answer);

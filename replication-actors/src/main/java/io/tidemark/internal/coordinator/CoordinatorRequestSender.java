@@ -71,7 +71,7 @@ public final class CoordinatorRequestSender {
     effects.add(new CoordinatorRuntimeEffect.Send(id, self, request));
   }
 
-  /** Asks one broker's replica, whether it leads or not. A lost message ends in a time-out. */
+  /** Asks one broker's replica, whether it leads or not. A lost message ends in a timeout. */
   public <A extends ReplicaResponse> void askOnce(
       int broker, ReplicaRequest<A> request, Consumer<A> answer) {
     long id = inFlight.add(new PendingRequest(request, ofAny(answer), null), now + TIMEOUT_NANOS).id();

@@ -46,7 +46,7 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
 
   /**
    * The controller has fenced a node. Called after {@link #lead}, once for each fencing. The node
-   * may still run, so only do what a time-out of its clients would do.
+   * may still run, so only do what a timeout of its clients would do.
    */
   default void nodeFenced(NodeTag node) {}
 

@@ -12,50 +12,49 @@ import io.tidemark.internal.replication.leader.DelayedFetches;
 import io.tidemark.internal.replication.leader.DelayedFetches.DelayedFetch;
 
 /**
- * Readers of a follower. They get records up to the high watermark that the follower knows, and
- * wait for more (KIP-392).
+ * Serves consumers' fetches from a follower, which may be closer to them than the leader (KIP-392). Consumers get only records below the high watermark that the follower knows. A fetch that finds none waits here until more are committed or its maximum wait has passed.
  */
 final class DelayedFollowerReads {
   private final DelayedFetches delayed = new DelayedFetches();
 
-  void fetch(long token, FetchRequest request, FetchResponse head, LogState log, ReplicaStep step) {
+  void fetch(long token, FetchRequest request, FetchResponse emptyResponse, LogState log, ReplicaStep step) {
 
     long offset = request.fetchOffset();
     if (offset < log.startOffset() || offset > log.endOffset()) {
-      step.answer(token, outOfRange(head));
+      step.answer(token, outOfRange(emptyResponse));
       return;
     }
     long deadline = step.now() + request.maxWaitMs() * ReplicaSettings.NANOS_PER_MS;
     DelayedFetch fetch = new DelayedFetch(token, request, deadline, log.bytes());
-    if (offset < limitOf(request, head) || request.maxWaitMs() <= 0 || !delayed.add(fetch)) {
-      answer(fetch, head, log, step);
+    if (offset < limitOf(request, emptyResponse) || request.maxWaitMs() <= 0 || !delayed.add(fetch)) {
+      answer(fetch, emptyResponse, log, step);
     }
   }
 
-  void answer(FetchResponse head, LogState log, ReplicaStep step) {
+  void answer(FetchResponse emptyResponse, LogState log, ReplicaStep step) {
     for (DelayedFetch fetch :
         delayed.take(
-            p ->
-                p.request().fetchOffset() < limitOf(p.request(), head)
-                    || p.deadlineNanos() <= step.now())) {
-      answer(fetch, head, log, step);
+            waiting ->
+                waiting.request().fetchOffset() < limitOf(waiting.request(), emptyResponse)
+                    || waiting.deadlineNanos() <= step.now())) {
+      answer(fetch, emptyResponse, log, step);
     }
   }
 
   private static void answer(
-      DelayedFetch fetch, FetchResponse head, LogState log, ReplicaStep step) {
+      DelayedFetch fetch, FetchResponse emptyResponse, LogState log, ReplicaStep step) {
     FetchRequest request = fetch.request();
-    long limit = limitOf(request, head);
+    long limit = limitOf(request, emptyResponse);
     if (request.fetchOffset() < log.startOffset()) {
       // The records were deleted while the reader waited.
-      step.answer(fetch.token(), outOfRange(head));
+      step.answer(fetch.token(), outOfRange(emptyResponse));
       return;
     }
     step.add(
         request.fetchOffset() < limit
             ? new ReadAndAnswer(
                 fetch.token(),
-                head,
+                emptyResponse,
                 request.fetchOffset(),
                 limit,
                 request.maxBytes(),
@@ -64,21 +63,21 @@ final class DelayedFollowerReads {
                 request.readsCommitted(),
                 request.zeroCopy(),
                 request.untilRecord())
-            : new Answer(fetch.token(), head));
+            : new Answer(fetch.token(), emptyResponse));
   }
 
-  private static long limitOf(FetchRequest request, FetchResponse head) {
-    return request.readsCommitted() ? head.lastStableOffset() : head.highWatermark();
+  private static long limitOf(FetchRequest request, FetchResponse emptyResponse) {
+    return request.readsCommitted() ? emptyResponse.lastStableOffset() : emptyResponse.highWatermark();
   }
 
-  private static FetchResponse outOfRange(FetchResponse head) {
-    FetchResponse.CurrentLeader leader = head.currentLeader();
+  private static FetchResponse outOfRange(FetchResponse emptyResponse) {
+    FetchResponse.CurrentLeader leader = emptyResponse.currentLeader();
     return FetchResponse.failed(
         ErrorCode.OFFSET_OUT_OF_RANGE, leader.leaderId(), leader.leaderEpoch());
   }
 
   void end(FetchResponse failed, ReplicaStep step) {
-    delayed.take(p -> true).forEach(p -> step.answer(p.token(), failed));
+    delayed.take(waiting -> true).forEach(waiting -> step.answer(waiting.token(), failed));
   }
 
   long nextDeadline() {

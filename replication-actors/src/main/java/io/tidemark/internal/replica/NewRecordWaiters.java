@@ -4,7 +4,9 @@ import io.tidemark.common.IsolationLevel;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Callers that want a notification when a replica has more records to read. */
+/**
+ * Notifies callers in this process when a replica has new committed records. A Kafka fetch can cover many partitions and must return as soon as any of them has data, so it registers one callback with each replica instead of leaving a fetch waiting at each.
+ */
 public final class NewRecordWaiters {
 
   /** A waiting caller, possibly at many replicas at the same time. */

@@ -19,8 +19,7 @@ import java.nio.ByteBuffer;
 import java.util.function.Supplier;
 
 /**
- * Follows a partition's leader during one epoch: {@link FollowerCore} with a throttle, and with
- * readers of its own (KIP-392).
+ * The follower role of a partition replica during one leader epoch. {@link FollowerCore}, which the controller quorum also uses, copies the leader's log. This class adds what only partitions need: it enables throttling while the replica is out of sync, pauses copying while the disk is nearly full, and serves consumers that read from this follower (KIP-392).
  */
 final class PartitionFollowerCore implements ReplicaRole.Active {
   private static final long FULL_DISK_PAUSE_NANOS = 1_000_000_000;
@@ -57,7 +56,7 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
 
   void read(long token, FetchRequest request, ReplicaStep step) {
     follower.readerAsked(step.now());
-    readers.fetch(token, request, head(), writer.log(), step);
+    readers.fetch(token, request, emptyResponse(), writer.log(), step);
   }
 
   void wakeUp(ReplicaStep step) {
@@ -66,19 +65,20 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
 
   /** Answers the readers for whom the high watermark has advanced, or whose time is up. */
   void answerReaders(ReplicaStep step) {
-    readers.answer(head(), writer.log(), step);
+    readers.answer(emptyResponse(), writer.log(), step);
   }
 
-  private FetchResponse head() {
-    FollowerIdentity who = follower.following();
+  private FetchResponse emptyResponse() {
+    FollowerIdentity identity = follower.following();
     return FetchResponse.of(
-        writer.log(), highWatermark(), new CurrentLeader(who.leader(), who.leaderEpoch()));
+        writer.log(), highWatermark(), new CurrentLeader(identity.leader(), identity.leaderEpoch()));
   }
 
   @Override
   public void answered(long requestId, ReplicaResponse response, ReplicaStep step) {
     if (response instanceof FetchResponse it && it.records().hasRemaining() && !hasRoom()) {
-      // The leader's log start offset still tells which records can be deleted here.
+      // Drop the records, but process the rest of the response after a pause. The leader's log
+      // start offset may allow deletions that free disk space.
       if (follower.awaits(requestId)) {
         delayed = new ReplicaInput.Answered(requestId, it.withRecords(ByteBuffer.allocate(0)));
         delayedUntil = Math.min(delayedUntil, step.now() + FULL_DISK_PAUSE_NANOS);

@@ -50,20 +50,23 @@ import io.tidemark.internal.retry.RequestIdGenerator;
 import java.util.Objects;
 
 /**
- * Leads a partition during one epoch: {@link LeaderCore} with in-sync replicas and produce
- * requests.
+ * The leader role of a partition replica during one leader epoch. It dispatches requests, completed writes and timeouts to the classes that implement the leader's duties, and performs no I/O itself.
+ *
+ * <p>On the main path, {@link PendingProduces} appends a producer's batch, and {@link LeaderCore} serves it to the followers. When {@link InSyncReplicas} finds that all in-sync replicas have the batch, the high watermark advances, and a producer with acks=all gets its response. The other parts handle transactions, retention, backups and slow disks.
+ *
+ * <p>Each epoch gets a new instance, so that followers' acknowledgements from an earlier epoch can never commit records.
  */
 public final class PartitionLeaderCore implements ReplicaRole.Active {
 
   private final ReplicaSettings settings;
   private final LogWriter writer;
   private final InSyncReplicas isr;
-  private final SlowFollowerDetector slow;
+  private final SlowFollowerDetector slowFollowers;
   private final LeaderCore leader;
   private final LogStartOffsetTracker logStart;
-  private final IdleFollowerNotifier parked;
+  private final IdleFollowerNotifier idleFollowers;
   private final LeadershipCheck leadership;
-  private final UnknownProducerPolicy firstBatches;
+  private final UnknownProducerPolicy unknownProducers;
   private final PendingProduces pendingProduces;
   private final PartitionTransactions transactions;
   private final SlowLeaderDiskDetector ownDisk;
@@ -71,7 +74,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
   /** Null without an object store. */
   private final UploadScheduler uploads;
 
-  private final HighWatermarkPause hold;
+  private final HighWatermarkPause backupPause;
   private long nextLagCheck;
 
   /** When to report that this disk is slow; never while it keeps up, or after the report. */
@@ -81,7 +84,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
 
   PartitionLeaderCore(
       InSyncReplicas isr,
-      SlowFollowerDetector slow,
+      SlowFollowerDetector slowFollowers,
       ReplicaSettings settings,
       LogWriter writer,
       LeaderStart from) {
@@ -89,8 +92,8 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     this.settings = settings;
     this.writer = writer;
     this.isr = isr;
-    this.slow = slow;
-    isr.keepOut(slow::keepsOut);
+    this.slowFollowers = slowFollowers;
+    isr.keepOut(slowFollowers::keepsOut);
     PartitionView view = isr.view();
     int self = view.state().leader();
     int epoch = view.state().leaderEpoch();
@@ -101,17 +104,17 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
             isr,
             new PartitionFetchPolicy(isr, from.throttle()),
             from.highWatermark());
-    this.parked = new IdleFollowerNotifier(leader, isr, writer, settings);
-    this.firstBatches = from.firstBatches();
+    this.idleFollowers = new IdleFollowerNotifier(leader, isr, writer, settings);
+    this.unknownProducers = from.firstBatches();
     this.pendingProduces =
-        new PendingProduces(leader, isr, settings, writer, firstBatches, from.memory());
+        new PendingProduces(leader, isr, settings, writer, unknownProducers, from.memory());
     this.transactions = new PartitionTransactions(pendingProduces, settings, from.ids());
     this.uploads =
         from.archive() == null ? null : new UploadScheduler(from.archive(), leader, writer);
     this.logStart = new LogStartOffsetTracker(leader, isr, writer, uploads);
     this.ownDisk = new SlowLeaderDiskDetector(writer, settings.slowWriteNanos());
-    this.hold = new HighWatermarkPause(leader, writer);
-    this.leadership = new LeadershipCheck(leader, isr, slow, settings, from.ids());
+    this.backupPause = new HighWatermarkPause(leader, writer);
+    this.leadership = new LeadershipCheck(leader, isr, slowFollowers, settings, from.ids());
     for (int replica : view.state().replicas()) {
       if (replica != self) {
         leader.followers().put(replica, FollowerProgress.at(from.now(), isr.contains(replica)));
@@ -126,7 +129,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
    */
   record LeaderStart(
       long highWatermark,
-      UnknownProducerPolicy firstBatches,
+      UnknownProducerPolicy unknownProducers,
       ReplicaMemoryAccount memory,
       TokenBucket throttle,
       ArchiveSettings archive,
@@ -194,7 +197,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
               : Objects.requireNonNullElse(uploads.failure(), "");
     }
     boolean sealed = isr.view().restore().sealed();
-    step.answer(ask.token(), hold.answer(request, end, sealed, failure, step.now()));
+    step.answer(ask.token(), backupPause.answer(request, end, sealed, failure, step.now()));
     advance(step);
   }
 
@@ -215,7 +218,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
             ? leader.checkEpoch(request.leaderEpoch())
             : ErrorCode.LEADER_NOT_AVAILABLE;
     if (error != ErrorCode.NONE) {
-      firstBatches.refused(request, writer.log(), step.now());
+      unknownProducers.refused(request, writer.log(), step.now());
       String reason = "the leader is still starting, or its epoch has changed; nothing was written";
       step.answer(ask.token(), request.refused(error, leader.currentLeader(), reason));
     }
@@ -224,6 +227,8 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
 
   private void fetch(ReplicaInput.Asked ask, FetchRequest request, ReplicaStep step) {
     if (!request.isFromReplica() && isCurrent(request) && leader.endsBefore(request)) {
+      // The consumer may have read from a newer leader. A deposed leader must not tell it that
+      // those records do not exist.
       leadership.confirm(ask, later -> leader.fetch(ask.token(), request, later), step);
     } else if (leader.fetch(ask.token(), request, step)) {
       compareDisks(step);
@@ -234,12 +239,12 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
   }
 
   /**
-   * Returns the log start offset without a confirmation, because an outdated answer only causes
-   * another request.
-   */
+ * Handles an offset lookup. A deposed leader could report an outdated log end, so the leadership is confirmed first. The log start offset needs no confirmation, because an outdated value only causes another request.
+ */
   private void listOffsets(ReplicaInput.Asked ask, ListOffsetsRequest request, ReplicaStep step) {
     if (!ask.internal()) {
-      // A follower's standby may wait for it. It applies the records during the check.
+      // A query on a follower may be waiting for the high watermark. Sending it now lets the
+      // follower apply the records while the leadership is being confirmed.
       leader.pushHighWatermark(step);
     }
     if (request.position() == Position.EARLIEST
@@ -291,9 +296,10 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     ownDisk.persisted(event);
     diskReported = false;
     pendingProduces.persisted(event);
-    parked.persisted(step);
+    idleFollowers.persisted(step);
     pendingProduces.flush(step);
-    // After the append, which a stream of deletions would otherwise starve.
+    // Deletions come after the pending append, which a steady stream of them would otherwise
+    // starve.
     logStart.persisted(step);
     advance(step);
   }
@@ -353,13 +359,13 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
 
   /** Acts when one replica, a follower or this leader, holds up what the others already have. */
   private void compareDisks(ReplicaStep step) {
-    if (slow.maybeRemoveLate(leader, writer, step)) {
+    if (slowFollowers.maybeRemoveLate(leader, writer, step)) {
       leader.advance(step);
       expand(step);
       pendingProduces.advanced(step);
     }
     reportDiskAt = Long.MAX_VALUE;
-    if (ownDisk.lags(slow.slowestEnd(leader), step.now()) && !diskReported) {
+    if (ownDisk.lags(slowFollowers.slowestEnd(leader), step.now()) && !diskReported) {
       long due = ownDisk.slowSince() + settings.flushTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
       if (step.now() >= due) {
         diskReported = true;
@@ -415,12 +421,12 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
       nextLagCheck = step.now() + lagCheckNanos();
       isr.maybeShrink(leader, writer.log().endOffset(), step);
     }
-    hold.timePassed(step.now());
+    backupPause.timePassed(step.now());
     isr.timePassed(leader, step);
     pendingProduces.timePassed(step);
     transactions.timePassed(step);
     leadership.timePassed(step);
-    parked.timePassed(step);
+    idleFollowers.timePassed(step);
     logStart.confirm(step);
     advance(step);
   }
@@ -433,13 +439,13 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
   public long nextDeadline(long now) {
     long silence = isr.nextSilence(leader.followers(), writer.log().endOffset(), now);
     long lag =
-        Math.min(parked.allAreAtTheEnd() ? Long.MAX_VALUE : nextLagCheck, parked.nextDeadline());
-    lag = Math.min(lag, slow.nextDeadline());
+        Math.min(idleFollowers.allAreAtTheEnd() ? Long.MAX_VALUE : nextLagCheck, idleFollowers.nextDeadline());
+    lag = Math.min(lag, slowFollowers.nextDeadline());
     lag = uploads == null ? lag : Math.min(lag, uploads.nextDeadline());
     return Math.min(
         Math.min(
             Math.min(
-                Math.min(Math.min(lag, hold.nextDeadline()), silence),
+                Math.min(Math.min(lag, backupPause.nextDeadline()), silence),
                 Math.min(ownDisk.nextDeadline(), reportDiskAt)),
             Math.min(isr.nextDeadline(), transactions.nextDeadline())),
         Math.min(

@@ -5,7 +5,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** The senders that wait for a core's answers. The core identifies them only by a token. */
+/**
+ * Maps numeric tokens to the callbacks of requests that a replica has not answered yet. The replica's decision logic sees only the tokens, which keeps it free of actor references. The callback of a follower's latest fetch can also be kept, so that the leader can send further records without waiting for another fetch.
+ */
 public final class PendingRequests {
   private final Map<Long, Consumer<?>> callers = new HashMap<>();
   private final Map<Integer, Consumer<?>> followers = new HashMap<>();

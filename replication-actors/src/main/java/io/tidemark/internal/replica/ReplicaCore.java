@@ -47,14 +47,11 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * One replica of a partition. It leads or follows according to the metadata, always with the same
- * log.
+ * Makes all decisions for one replica of a partition. It turns each {@link ReplicaInput}, such as a request or a completed write, into a list of effects. It has no clock or I/O of its own, so the same code runs in the {@code PartitionReplica} actor and in the simulator.
  *
- * <p>Roles: none → leader | follower | none, with each newer leader epoch. Any role ends
- * permanently when the log fails or the replica is removed. After a restart, the replica recovers
- * the state that is on disk.
+ * <p>Whenever the cluster metadata shows a new leader epoch, the replica ends its role and takes a new one: leader ({@link PartitionLeaderCore}), follower ({@link PartitionFollowerCore}), restoring a backup ({@link RestoringCore}), or idle. The log and its compaction outlive these roles. Once the log has failed or the replica was removed, this instance takes no further role.
  *
- * <p>Invariant: a role begins only when no write of the previous role is in progress.
+ * <p>Invariant: a role begins only when no write of the previous role is in progress. Otherwise it would start from a log end offset that is about to change.
  */
 public class ReplicaCore {
   private static final long CHECKPOINT_INTERVAL_NANOS = 1_000 * ReplicaSettings.NANOS_PER_MS;
@@ -81,7 +78,7 @@ public class ReplicaCore {
   private ReplicaRole role = Idle.UNATTACHED;
   private long highWatermark;
   private final RequestIdGenerator ids = new RequestIdGenerator(1);
-  private final UnknownProducerPolicy firstBatches = new UnknownProducerPolicy();
+  private final UnknownProducerPolicy unknownProducers = new UnknownProducerPolicy();
   private long nextCheckpoint;
   private long refusedBatches;
 
@@ -163,12 +160,14 @@ public class ReplicaCore {
     } else {
       throw new IllegalArgumentException("unknown input " + input);
     }
-    afterwards(step);
+    afterInput(step);
     return step.effects();
   }
 
-  /** Answers waiting readers of a follower when its high watermark has advanced. */
-  private void afterwards(ReplicaStep step) {
+  /**
+ * Runs after every input, so that waiting consumers, compaction and uploads see the new log and high watermark.
+ */
+  private void afterInput(ReplicaStep step) {
     if (writer != null) {
       memory.count(writer.log().producers(), step.now());
     }
@@ -314,7 +313,7 @@ public class ReplicaCore {
               writer,
               new LeaderStart(
                   highWatermark,
-                  firstBatches,
+                  unknownProducers,
                   memory,
                   throttle.toFollowers(),
                   archive,
@@ -324,12 +323,12 @@ public class ReplicaCore {
       leading.start(step);
       report("leading from offset " + log.endOffset(), step);
     } else if (state.leader() != PartitionState.NO_LEADER) {
-      FollowerIdentity who =
+      FollowerIdentity identity =
           new FollowerIdentity(
               partition, self, view.brokerEpoch(), null, state.leader(), state.leaderEpoch());
       PartitionFollowerCore following =
           new PartitionFollowerCore(
-              new FollowerCore(who, settings, writer, highWatermark, ids), writer, throttle, disk);
+              new FollowerCore(identity, settings, writer, highWatermark, ids), writer, throttle, disk);
       role = following;
       following.start(view, step);
       report("following broker " + state.leader() + " from offset " + log.endOffset(), step);
@@ -343,7 +342,9 @@ public class ReplicaCore {
     }
   }
 
-  /** A half copy must not lead, and only the leader that began the copy could complete it. */
+  /**
+ * Returns whether the log must be emptied before a new role begins. That applies to an unfinished copy of a compacted log: it may lack keys, so it must not lead, and only the leader that it was copied from could complete it.
+ */
   public boolean isDroppedBeforeRole(LogState log) {
     return log.isHalfCopied();
   }
@@ -363,13 +364,13 @@ public class ReplicaCore {
 
   private void asked(ReplicaInput.Asked ask, ReplicaStep step) {
     ReplicaRequest<?> request = ask.request();
-    String full =
+    String diskFullReason =
         request instanceof ProduceRequest && !ask.internal() && isLeader()
             ? disk.get().refusal()
             : null;
-    if (full != null) {
-      firstBatches.refused(request, log(), step.now());
-      step.answer(ask.token(), request.refused(ErrorCode.DISK_FULL, currentLeader(), full));
+    if (diskFullReason != null) {
+      unknownProducers.refused(request, log(), step.now());
+      step.answer(ask.token(), request.refused(ErrorCode.DISK_FULL, currentLeader(), diskFullReason));
       return;
     }
     if (request instanceof CompactRequest
@@ -379,7 +380,7 @@ public class ReplicaCore {
       return;
     }
     if (request instanceof ReadStreamRequest read && request.partition().equals(partition)) {
-      walk(ask.token(), read.walk(), step);
+      readStream(ask.token(), read.walk(), step);
       return;
     }
     // The broker may still replace the log of a replica that it sees as offline.
@@ -407,12 +408,12 @@ public class ReplicaCore {
         && request.equals(OffsetsForLeaderEpochRequest.wakeUp(partition, leaderEpoch()))) {
       following.wakeUp(step);
     }
-    firstBatches.refused(request, log(), step.now());
+    unknownProducers.refused(request, log(), step.now());
     String reason = "broker " + self + " is not the leader of this partition; nothing was written";
     step.answer(ask.token(), request.refused(error, currentLeader(), reason));
   }
 
-  private void walk(long token, StreamWalk walk, ReplicaStep step) {
+  private void readStream(long token, StreamWalk walk, ReplicaStep step) {
     LogState log = role == Idle.ENDED ? null : log();
     long committed =
         log == null || log.isHalfCopied() ? 0 : Math.min(highWatermark, log.endOffset());
@@ -424,9 +425,8 @@ public class ReplicaCore {
   }
 
   /**
-   * The answer of a broker that runs no replica for the request. It is that of a replica without
-   * metadata. So a leader does not take it for a confirmation of its epoch.
-   */
+ * Returns the response of a broker that runs no replica of the partition. If the request names an epoch, the error is UNKNOWN_LEADER_EPOCH, because a leader would take NOT_LEADER_OR_FOLLOWER as confirmation that its epoch is still current.
+ */
   public static <A extends ReplicaResponse> A refusedWithoutReplica(ReplicaRequest<A> request) {
     return request.refused(
         request.leaderEpoch() >= 0
@@ -487,15 +487,17 @@ public class ReplicaCore {
   }
 
   /**
-   * Call it before the first input.
-   *
+ * Sets the source of disk space readings. Call this before the first input.
+ *
    * @param space returns the node's last measurement, and does no I/O
    */
   public void watchDisk(Supplier<ReplicaInput.Disk> space) {
     disk = space;
   }
 
-  /** Call it once, before the first view. */
+  /**
+ * Sets the account that is charged for this replica's heap usage. Call this once, before the first metadata arrives.
+ */
   public void countIn(ReplicaMemoryAccount ofNode) {
     memory = ofNode;
   }
@@ -541,7 +543,9 @@ public class ReplicaCore {
         : "the topic is tiered, but tidemark.backup.url is not set on this node";
   }
 
-  /** The epoch by which an unclean election ranks this log. A half copy counts as an empty log. */
+  /**
+ * The epoch by which an unclean election ranks this log. An unfinished copy of a compacted log counts as empty.
+ */
   public int lastEpoch() {
     return isDroppedBeforeRole(log()) ? -1 : log().lastEpoch();
   }

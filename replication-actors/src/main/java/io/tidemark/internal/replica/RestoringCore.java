@@ -21,8 +21,7 @@ import io.tidemark.internal.retry.RetryState;
 import java.util.function.Supplier;
 
 /**
- * Fills a replica's log from a backup while its partition has no leader. It reads the next event
- * while the disk writes the last one, and retries each failure. A node's replicas take turns.
+ * The role in which a replica fills its log from a backup in the object store, while the partition has no leader. It downloads the next part while the disk writes the previous one, and retries failed reads with a backoff. Only a few replicas of a node restore at a time, which bounds their memory usage.
  */
 final class RestoringCore implements ReplicaRole.Active {
 
@@ -106,7 +105,9 @@ final class RestoringCore implements ReplicaRole.Active {
     }
   }
 
-  /** Only the result of an append is known before it is written. */
+  /**
+ * Returns whether the next read may begin. It may overlap only with an append, because the log's state after any other write is not known in advance.
+ */
   private boolean mayRead() {
     return !complete
         && unwritten == null

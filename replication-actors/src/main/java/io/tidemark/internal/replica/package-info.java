@@ -1,6 +1,8 @@
 /**
- * One replica of a partition, without actors, clocks or I/O. Depending on the metadata, the replica
- * leads, follows, or restores its log from a backup. The replication rules that it shares with the
- * controller quorum are in {@code replication}. Start with {@code ReplicaCore}.
+ * The logic of one replica of a partition. Depending on the cluster metadata, the replica leads ({@code PartitionLeaderCore}), follows ({@code PartitionFollowerCore}), or restores its log from a backup ({@code RestoringCore}).
+ *
+ * <p>A class whose name ends in Core has no actor, clock or I/O. It receives inputs and returns effects, which {@code replica.actor} executes in production and the simulator executes in tests.
+ *
+ * <p>Fetching, truncation and the high watermark are in {@code replication}, because the controller quorum uses them too. This package and its subpackages add what only partitions need: produce requests, in-sync replicas, transactions and retention in {@code replica.leader}, and log compaction in {@code replica.compaction}. Start with {@code ReplicaCore}.
  */
 package io.tidemark.internal.replica;

@@ -12,8 +12,9 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Serialises all writes to a replica's log. It writes one event at a time, and {@link #log()}
- * changes only when an event is durable.
+ * Queues the changes to a replica's log, such as appends, truncations and compaction results, and has the replica's actor persist them one at a time. Replication, retention and compaction all write through it, which gives their changes a single order.
+ *
+ * <p>Invariant: {@link #log()} changes only when a write is durable, so nothing that is acknowledged from it can be lost in a crash.
  */
 public final class LogWriter {
   private final Deque<LogEvent> queue = new ArrayDeque<>();
@@ -37,9 +38,8 @@ public final class LogWriter {
   }
 
   /**
-   * The log's state including the append in flight. Only followers may use it, because they can
-   * write the same records in parallel; the append can still fail.
-   */
+ * The log's state including the append in flight, which lets replication overlap with the local write. That append can still fail, so this state must not be acknowledged or shown to consumers.
+ */
   public LogState withInFlight() {
     if (ahead == null && inFlight instanceof BatchesAppended) {
       ahead = log.apply(inFlight);

@@ -1,21 +1,19 @@
 package io.tidemark.internal.replication;
 
 /**
- * Measures how long a replica has waited for something, without the pauses of its own process.
- * After a pause, the awaited message may be just behind the timer's in the mailbox.
+ * Measures how long a replica has waited for a peer or a disk, while discounting pauses of its own process, such as garbage collections. After a pause, the awaited message may already be in the mailbox, and an ordinary timeout would blame a healthy peer.
  *
- * <p>The owner looks four times within the limit. A longer gap between two looks was a pause, and
- * counts as little more than a quarter.
+ * <p>The owner polls the timer four times per timeout. A much longer gap between two polls indicates a pause, so no gap counts for more than three eighths of the timeout.
  */
 public final class PauseAwareTimer {
-  private static final int LOOKS = 4;
+  private static final int POLLS_PER_TIMEOUT = 4;
 
   /** A replica is slow if it needs this many times longer than the others, on top of their time. */
   private static final int SLOWER = 2;
 
   private long limitNanos;
   private long waitedNanos;
-  private long lookedAt;
+  private long polledAt;
 
   /** The time to wait for one replica after the others needed {@code othersNanos}. */
   public static long limit(long leastNanos, long othersNanos) {
@@ -24,23 +22,23 @@ public final class PauseAwareTimer {
 
   public void start(long now) {
     waitedNanos = 0;
-    lookedAt = now;
+    polledAt = now;
   }
 
   /** Returns whether the wait has reached the limit, which may differ from look to look. */
   public boolean isOver(long limit, long now) {
     limitNanos = limit;
     waitedNanos = waitedNanos(now);
-    lookedAt = now;
+    polledAt = now;
     return waitedNanos >= limit;
   }
 
   public long waitedNanos(long now) {
-    return waitedNanos + Math.max(0, Math.min(now - lookedAt, limitNanos / LOOKS * 3 / 2));
+    return waitedNanos + Math.max(0, Math.min(now - polledAt, limitNanos / POLLS_PER_TIMEOUT * 3 / 2));
   }
 
   /** When {@link #isOver} must be called again. */
   public long nextLook() {
-    return lookedAt + Math.min(limitNanos / LOOKS, limitNanos - waitedNanos);
+    return polledAt + Math.min(limitNanos / POLLS_PER_TIMEOUT, limitNanos - waitedNanos);
   }
 }

@@ -207,7 +207,7 @@ final class LogApplier implements ReplicatedStateContext {
     }
   }
 
-  /** Unreadable records are never skipped. The broker mends the log meanwhile. */
+  /** Unreadable records are never skipped. The broker repairs the log meanwhile. */
   private void waitUnreadable(Object reason) {
     if (!unreadable) {
       warn(

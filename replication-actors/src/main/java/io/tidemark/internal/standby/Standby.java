@@ -38,9 +38,8 @@ public final class Standby implements CoordinatorCore {
   private static final long REPEAT_LIMIT_NANOS = 10_000_000_000L;
 
   /**
-   * At the start of an epoch, because the replica may learn of it later than this core. The ticks
-   * then slow down, or hundreds of standbys would keep their replicas from starting.
-   */
+ * The tick interval at the start of an epoch, for quick retries while the local replica has not yet learned of that epoch. The interval then grows, because the retries of hundreds of standbys would keep their replicas from starting.
+ */
   private static final int FAST_TICK_MS = 10;
 
   private static final long SECOND = 1_000_000_000;
@@ -229,7 +228,7 @@ public final class Standby implements CoordinatorCore {
     reads.timePassed();
     watches.timePassed();
     long limit = applier.state.compactionLimit(applier.applied());
-    // Also repeated, because a replica forgets it when it restarts.
+    // The limit is also resent periodically, because a replica forgets it when it restarts.
     if (limit != compactionLimit || sender.now >= limitAgainAt) {
       limitAgainAt = sender.now + REPEAT_LIMIT_NANOS;
       compactionLimit = limit;

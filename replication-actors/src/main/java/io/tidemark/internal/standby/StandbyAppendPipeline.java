@@ -153,10 +153,8 @@ final class StandbyAppendPipeline {
   }
 
   /**
-   * Slow disks and large batches also make appends long. A leadership check goes the same way
-   * without them, and so shows whether the network is the limit. It names the epoch, so the replica
-   * removes no follower for it. Call it at each tick.
-   */
+ * Measures the network round trip, to find out whether pipelining would help. Append times also depend on disks and batch sizes, so this times a leadership check instead. The request names the epoch, which marks it as a probe for which no slow follower is removed from the ISR. Call this at each tick.
+ */
   void probe() {
     if (hasOverlapped && !isProbing && pacer.isFar()) {
       hasOverlapped = false;

@@ -23,7 +23,7 @@ public interface LogFileOperations {
   /** Returns whether compaction may have removed the range's first batch. Does not block. */
   boolean hasCleaned(PartitionId partition, MissingRange range);
 
-  /** Moves the log of a stopped replica to a separate folder; it then starts with an empty one. */
+  /** Moves the log of a stopped replica to a quarantine folder; it then starts with an empty one. */
   CompletionStage<Void> quarantine(PartitionId partition);
 
   /** Deletes the log of a stopped replica, with its snapshots and folders. */

@@ -298,7 +298,9 @@ final class ClassicGroup {
     return state == GroupState.PREPARING_REBALANCE ? !member.isWaiting() : !member.hasSynced;
   }
 
-  /** Not before all have their assignments, or a member would never learn what to revoke. */
+  /**
+ * Returns whether the assignments require a rebalance. That waits until all members have synced, because a member would otherwise never learn what to revoke.
+ */
   private boolean isAssignmentOutdated() {
     return state == GroupState.STABLE
         && members.stream().allMatch(it -> it.hasSynced)

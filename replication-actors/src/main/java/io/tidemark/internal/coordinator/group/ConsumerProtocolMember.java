@@ -122,7 +122,7 @@ final class ConsumerProtocolMember {
     awaitRevocation(now);
   }
 
-  /** Starts the rebalance time-out when it has partitions to revoke. */
+  /** Starts the rebalance timeout when it has partitions to revoke. */
   void awaitRevocation(long now) {
     revokeBy =
         since.size() == assigned.size()

@@ -73,7 +73,9 @@ final class GroupAdministration {
     return new Done(ErrorCode.NONE);
   }
 
-  /** Those in deleted topics protect nothing, and no client can name them. */
+  /**
+ * Returns whether the group has offsets in existing topics. Offsets in deleted topics prevent no duplicates, and clients cannot remove them by name.
+ */
   private boolean hasLiveOffsets(Group group) {
     Set<UUID> read =
         group.offsets.keySet().stream().map(PartitionId::topicId).collect(Collectors.toSet());

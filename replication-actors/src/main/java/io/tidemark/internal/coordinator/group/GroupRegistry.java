@@ -157,7 +157,9 @@ final class GroupRegistry {
     return (long) GROUP_BYTES / HEAP_RATIO + group.id.length();
   }
 
-  /** Null if the records of a group may grow by so many bytes. */
+  /**
+ * Reserves heap for a group whose records grow by this many bytes. Returns the rejection, or null on success.
+ */
   Failed reserve(long bytes) {
     String refusal = log.reserve(HEAP_RATIO * bytes);
     return refusal == null ? null : new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, refusal);
@@ -243,7 +245,7 @@ final class GroupRegistry {
   private static GroupResponse assigned(
       ErrorCode error, Group group, Group.Member member, Heartbeat heartbeat) {
     long knownVersion = heartbeat.version();
-    // After a fail-over, the log may have a partition's new member without the marker before it.
+    // After a failover, the log may have a partition's new member without the marker before it.
     if (knownVersion != member.version && group.startIsPending(member, heartbeat.held())) {
       return new Failed(
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -528,7 +530,7 @@ final class GroupRegistry {
 
   /**
    * Returns whether the group has expired. When an idle group is first seen, the time is written to
-   * the log, so that a fail-over does not start the period again.
+   * the log, so that a failover does not start the period again.
    */
   private boolean isExpired(Group group, long timeMs) {
     if (group.idleSinceMs < 0) {

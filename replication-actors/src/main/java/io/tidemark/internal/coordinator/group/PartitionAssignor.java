@@ -114,7 +114,7 @@ final class PartitionAssignor {
                     key.members()));
           }
         });
-    // The small ones come last, and fill the gaps.
+    // Assign large units first, so that the small ones can even out the load.
     units.sort(Comparator.comparingInt(it -> -it.partitions.size()));
   }
 

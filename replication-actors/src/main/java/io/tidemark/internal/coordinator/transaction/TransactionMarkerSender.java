@@ -24,7 +24,9 @@ final class TransactionMarkerSender {
   private final List<Runnable> retries = new ArrayList<>();
   private final Map<UUID, Integer> partitionCounts = new HashMap<>();
 
-  /** Null when the counts have them. They are read only when a transaction needs them. */
+  /**
+ * Topics that are not yet reflected in the partition counts, or null. The counts are updated only when a transaction needs them.
+ */
   private Collection<TopicIdAndPartitionCount> newerTopics;
 
   /**

@@ -20,7 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
-/** Carries out a replica's effects that need the object store, on the node's threads for it. */
+/**
+ * Performs one replica's operations on the object store that holds backups and tiered records: uploading the log, and reading records that are no longer on the local disk. They run on the threads of {@link NodeObjectStore}, so a slow store cannot block replication, and their results return to the replica's actor as messages.
+ */
 final class ArchiveAccess {
 
   /**
@@ -36,8 +38,8 @@ final class ArchiveAccess {
       implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   /**
-   * The other partitions of a Kafka client's fetch wait, too. So the answer is empty after this.
-   */
+ * After this time, a fetch from the store returns no records, so that it does not delay the other partitions in a Kafka client's fetch.
+ */
   private static final long FETCH_WAIT_MS = 500;
 
   private static final long SEARCH_WAIT_MS = 20_000;
@@ -125,7 +127,9 @@ final class ArchiveAccess {
         : archive.read(partition, read);
   }
 
-  /** Readers wait for a store that is away, but not for an object that is lost. */
+  /**
+ * Tells readers to wait if the store is unreachable, and reports a storage error if an object is lost.
+ */
   private static ErrorCode errorOf(Throwable failure) {
     Throwable cause = causeOf(failure);
     return cause instanceof TimeoutException

@@ -11,8 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.MDC;
 
 /**
- * Logs for the actors that send and answer heartbeats, on another thread. The application's log
- * file may be on a disk that hangs. Lines are dropped while 10,000 others wait.
+ * Writes an actor's log lines on a separate thread. If the application's log file is on a hanging disk, logging directly would block the actors that send and answer heartbeats, and running nodes would be taken for dead. Lines are dropped while 10,000 others are waiting.
  */
 public final class BackgroundLogger {
   private static final Executor THREAD =

@@ -6,11 +6,9 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * Returns the array of a follower's last answer to the pool, when its records are in the log.
+ * Returns the byte array of a follower's latest fetch response to the network buffer pool once its records are on disk. This avoids allocating a large array for every fetch.
  *
- * <p>Invariant: only the write has seen that array. Each received message has an array of its own,
- * and a follower that takes no pushes writes an answer once. But a leader sends its write in
- * flight, and readers keep parts of the tail cache. So a new view or a reader ends the reuse.
+ * <p>Invariant: an array is recycled only if nothing but the log write refers to it. Recycling is therefore skipped if a consumer has recently read from this replica's cache, or if the metadata has changed and the replica may now be sending these records as the leader.
  */
 @SuppressWarnings("ByteBufferBackingArray") // It needs the whole array, and reads nothing.
 final class FetchBufferRecycler {

@@ -15,7 +15,9 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers fetches with records, immediately from memory or later from disk. */
+/**
+ * Reads the records for a fetch that a replica has decided to answer, and sends the response. Recent records come from memory at once. Older records and timestamp searches need the disk, and are handled on another thread so that the replica's actor never blocks.
+ */
 public final class FetchResponder {
 
   /**
@@ -76,7 +78,7 @@ public final class FetchResponder {
             new ReadCompleted(
                 new ReplicaEffect.Answer(
                     read.token(),
-                    failure == null ? read.checked(response, log.state()) : lost(read, failure)),
+                    failure == null ? read.checked(response, log.state()) : readFailed(read, failure)),
                 read.throttled(),
                 failure));
   }
@@ -91,7 +93,7 @@ public final class FetchResponder {
                     find.token(),
                     failure == null
                         ? find.checked(find.answerWith(found), log.state())
-                        : lost(find, failure)),
+                        : readFailed(find, failure)),
                 false,
                 failure));
   }
@@ -106,7 +108,7 @@ public final class FetchResponder {
                     walk.token(),
                     failure == null
                         ? page
-                        : ReadStreamResponse.failed(lost(walk.walk().offset(), failure))),
+                        : ReadStreamResponse.failed(readFailed(walk.walk().offset(), failure))),
                 false,
                 failure));
   }
@@ -122,11 +124,11 @@ public final class FetchResponder {
     }
   }
 
-  private FetchResponse lost(ReplicaEffect.ReadAndAnswer read, Throwable failure) {
-    return read.failed(lost(read.from(), failure));
+  private FetchResponse readFailed(ReplicaEffect.ReadAndAnswer read, Throwable failure) {
+    return read.failed(readFailed(read.from(), failure));
   }
 
-  private ErrorCode lost(long offset, Throwable failure) {
+  private ErrorCode readFailed(long offset, Throwable failure) {
     long now = System.nanoTime();
     if (now - loggedAt >= QUIET_NANOS) {
       loggedAt = now;
@@ -140,7 +142,7 @@ public final class FetchResponder {
     return ErrorCode.KAFKA_STORAGE_ERROR;
   }
 
-  private ListOffsetsResponse lost(ReplicaEffect.FindAndAnswer find, Throwable failure) {
+  private ListOffsetsResponse readFailed(ReplicaEffect.FindAndAnswer find, Throwable failure) {
     LOG.error(
         "cannot search {} on broker {} for time {}; readers retry",
         name.get(),

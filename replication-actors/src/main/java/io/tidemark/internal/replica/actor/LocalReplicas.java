@@ -26,8 +26,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The replicas that run in this process. Each replica adds and removes itself. Others in the
- * process find it here without sending a message. Thread-safe.
+ * A thread-safe registry of the partition replicas that run in this process. Network listeners, coordinators and monitoring use it to reach a replica or read its offsets without going through the broker's actor. It tracks the requests that it passes on, and fails them if the replica stops, so that no caller waits forever.
  */
 public final class LocalReplicas {
   /**

@@ -35,8 +35,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Gives a replica's actor access to its log: the event-sourced child that writes it, the cache of
- * its end, and the disk.
+ * Gives a replica's actor non-blocking access to its log. Writes go to an event-sourced child actor, {@code PartitionLog}. Reads are served from an in-memory cache of the newest batches, or from disk on another thread. This class keeps that cache consistent with appends and truncations.
  */
 public final class LogAccess {
 
@@ -65,7 +64,7 @@ public final class LogAccess {
   private final BatchReader reader;
   private final SingleBatchReader finder;
   private final LogTailCache cache;
-  private final FetchBufferRecycler fetched;
+  private final FetchBufferRecycler recycler;
   private final Executor blocking;
   private final Executor forClients;
   private final Supplier<String> diskFull;
@@ -82,16 +81,16 @@ public final class LogAccess {
    */
   public LogAccess(
       ActorContext<ReplicaMessage> context,
-      StorageContext place,
+      StorageContext storage,
       String persistenceId,
       ActorRef<PartitionLog.Notice> owner) {
-    this.reader = new BatchReader(place.source(), persistenceId);
-    this.finder = new SingleBatchReader(place.source(), persistenceId);
-    this.cache = new LogTailCache(place.cacheBudget());
-    this.fetched = new FetchBufferRecycler(DataChannels.get(context.getSystem())::release);
-    this.diskFull = place.diskFull();
+    this.reader = new BatchReader(storage.source(), persistenceId);
+    this.finder = new SingleBatchReader(storage.source(), persistenceId);
+    this.cache = new LogTailCache(storage.cacheBudget());
+    this.recycler = new FetchBufferRecycler(DataChannels.get(context.getSystem())::release);
+    this.diskFull = storage.diskFull();
     this.clock = ClusterClock.get(context.getSystem());
-    this.freeBytes = place.freeBytes();
+    this.freeBytes = storage.freeBytes();
     this.blocking =
         context.getSystem().dispatchers().lookup(DispatcherSelector.fromConfig(DISK_DISPATCHER));
     this.forClients =
@@ -102,7 +101,7 @@ public final class LogAccess {
               context.spawn(
                   ActorFailurePolicy.OWNER_DECIDES.supervise(
                       PartitionLog.create(
-                          persistenceId, place.journal(), place.snapshotStore(), owner)),
+                          persistenceId, storage.journal(), storage.snapshotStore(), owner)),
                   "log",
                   DispatcherSelector.sameAsParent());
           context.watch(child);
@@ -123,7 +122,7 @@ public final class LogAccess {
   }
 
   FetchBufferRecycler fetched() {
-    return fetched;
+    return recycler;
   }
 
   void recovered(LogState recovered) {
@@ -148,7 +147,7 @@ public final class LogAccess {
   /** The event in flight is durable, so its records can be read. */
   public void persisted(LogState after) {
     state = after;
-    if (writing instanceof LogEvent.BatchesAppended appended && fetched.release(appended)) {
+    if (writing instanceof LogEvent.BatchesAppended appended && recycler.release(appended)) {
       cache.clear();
     } else if (writing instanceof LogEvent.BatchesAppended appended) {
       cache.append(appended.content().list(), System.nanoTime());
@@ -169,8 +168,8 @@ public final class LogAccess {
 
   /** Returns the batches if they are in memory; otherwise null. */
   public ByteBuffer cached(long from, long limit, int maxBytes) {
-    fetched.read(System.nanoTime());
-    // The cache may still have batches that a pass has replaced.
+    recycler.read(System.nanoTime());
+    // The cache may still hold batches that compaction has replaced.
     return from < state.cleaning().highWatermark() ? null : cache.read(from, limit, maxBytes);
   }
 

@@ -58,13 +58,13 @@ public final class LogTailCache {
    * How long batches are kept. Readers that keep up have read them long before that. Keeping them
    * longer causes pauses, because the garbage collector copies all live objects.
    */
-  private static final long ENOUGH_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RETENTION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
    * An answer of at least this size is sent without copying. Batches that lie elsewhere in memory
    * are not added to it.
    */
-  private static final int ENOUGH_BYTES = 128 << 10;
+  private static final int NO_COPY_BYTES = 128 << 10;
 
   private final Budget budget;
 
@@ -73,10 +73,12 @@ public final class LogTailCache {
 
   private long bytes;
 
-  /** Batches before this offset are older than {@code turned}, a time in nanoseconds. */
-  private long older;
+  /**
+ * Batches below this offset were appended before {@code generationStartedAt}, and are evicted when the next generation starts.
+ */
+  private long generationStartOffset;
 
-  private long turned;
+  private long generationStartedAt;
   private long appendedAt;
 
   public LogTailCache(Budget budget) {
@@ -91,12 +93,12 @@ public final class LogTailCache {
   public void append(List<RecordBatch> appended, long now) {
     appendedAt = now;
     if (batches.isEmpty()) {
-      turn(now);
-    } else if (now - turned >= ENOUGH_NANOS) {
-      while (!batches.isEmpty() && batches.firstKey() < older) {
+      startGeneration(now);
+    } else if (now - generationStartedAt >= RETENTION_NANOS) {
+      while (!batches.isEmpty() && batches.firstKey() < generationStartOffset) {
         removeFirst();
       }
-      turn(now);
+      startGeneration(now);
     }
     for (RecordBatch batch : appended) {
       batches.put(batch.baseOffset(), batch);
@@ -115,15 +117,15 @@ public final class LogTailCache {
    * @return whether batches are left
    */
   public boolean expire(long now) {
-    if (now - appendedAt >= ENOUGH_NANOS) {
+    if (now - appendedAt >= RETENTION_NANOS) {
       clear();
     }
     return !batches.isEmpty();
   }
 
-  private void turn(long now) {
-    older = batches.isEmpty() ? 0 : batches.lastEntry().getValue().nextOffset();
-    turned = now;
+  private void startGeneration(long now) {
+    generationStartOffset = batches.isEmpty() ? 0 : batches.lastEntry().getValue().nextOffset();
+    generationStartedAt = now;
   }
 
   private void removeFirst() {
@@ -162,7 +164,7 @@ public final class LogTailCache {
       if (batch.baseOffset() >= limit || (size > 0 && size + batch.sizeInBytes() > maxBytes)) {
         break;
       }
-      if (size >= ENOUGH_BYTES && !batch.isBehind(last)) {
+      if (size >= NO_COPY_BYTES && !batch.isBehind(last)) {
         break;
       }
       if (batch.nextOffset() > from) {

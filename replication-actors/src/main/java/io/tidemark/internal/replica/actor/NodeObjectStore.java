@@ -23,9 +23,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A node's object store, and the only threads that its replicas let wait for it. Uploads and reads
- * have their own, so that neither starves the other. They are daemons, so a store that hangs does
- * not keep the process alive.
+ * Gives all replicas of a node access to the object store (such as S3) for backups and tiered storage. Store operations block, so they run on bounded thread pools with timeouts. Uploads and reads have separate pools, so that neither starves the other. The threads are daemons, so a hanging store does not keep the JVM alive.
  */
 public final class NodeObjectStore implements AutoCloseable {
 
@@ -135,7 +133,7 @@ public final class NodeObjectStore implements AutoCloseable {
     try {
       result = CompletableFuture.supplyAsync(call, pool);
     } catch (RejectedExecutionException e) {
-      return CompletableFuture.failedFuture(silent("has too many calls that wait"));
+      return CompletableFuture.failedFuture(unresponsive("has too many calls that wait"));
     }
     return result
         .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
@@ -143,11 +141,11 @@ public final class NodeObjectStore implements AutoCloseable {
             failure ->
                 CompletableFuture.failedFuture(
                     failure instanceof TimeoutException
-                        ? silent("has not answered for " + limit.toMinutes() + " minutes")
+                        ? unresponsive("has not answered for " + limit.toMinutes() + " minutes")
                         : failure));
   }
 
-  private ObjectStoreException silent(String what) {
+  private ObjectStoreException unresponsive(String what) {
     return new ObjectStoreException("the store " + store.urlOf("") + " " + what, null);
   }
 

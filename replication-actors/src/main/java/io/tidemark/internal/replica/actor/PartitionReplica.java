@@ -51,10 +51,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * One replica of a partition as an actor. It converts messages to inputs of {@link ReplicaCore} and
- * executes the effects. Its log is a child actor.
+ * The actor for one replica of a partition. It converts messages into inputs for {@link ReplicaCore}, which makes all replication decisions, and executes the returned effects: writing the log through a child actor, reading records, and sending requests and responses.
  *
- * <p>It stops when its log fails. After a restart, it recovers the state that is on disk.
+ * <p>If the log fails, it is unknown what has reached the disk. The actor then notifies its broker and stops. The broker starts a new actor, which recovers from the files.
  */
 public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 

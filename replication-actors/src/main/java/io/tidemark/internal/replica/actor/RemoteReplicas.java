@@ -2,7 +2,9 @@ package io.tidemark.internal.replica.actor;
 
 import io.tidemark.internal.wire.ReplicaMessage;
 
-/** The replicas on other brokers. */
+/**
+ * Sends requests, such as a follower's fetches, to partition replicas on other brokers, and hides how those replicas are located and reached.
+ */
 @FunctionalInterface
 public interface RemoteReplicas {
   /** Sends a request to the broker's replica of its partition. It can be lost. */

@@ -11,7 +11,9 @@ import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.wire.ReplicaMessage;
 
-/** Reads a backup for one replica, on threads that may wait for a store. */
+/**
+ * Downloads the next part of a partition's backup while its replica is being restored. The read blocks on the object store, so it runs on a separate dispatcher, and the result returns to the replica's actor as a message.
+ */
 public final class ReplicaBackupReader {
 
   private static final String DISPATCHER = "tidemark.restore-dispatcher";

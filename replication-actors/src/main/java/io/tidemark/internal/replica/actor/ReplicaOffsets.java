@@ -11,7 +11,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** A replica's offsets for other threads. Its actor sets them without locks or allocation. */
+/**
+ * Publishes a replica's offsets and health to other threads, so that monitoring can read them without sending a message to the replica's actor. The actor updates them after every input, and therefore does so without locks or allocation.
+ */
 final class ReplicaOffsets {
   private final AtomicLong start = new AtomicLong(-1);
   private final AtomicLong end = new AtomicLong(-1);
@@ -73,7 +75,8 @@ final class ReplicaOffsets {
   }
 
   ReplicaStatus status(PartitionId partition, String failure, boolean damaged) {
-    // First, so that it is not beyond the end.
+    // Read the high watermark before the end offset, so that concurrent appends cannot make it
+    // appear to be beyond the log's end.
     long committed = highWatermark.get();
     String upload = archiveFailure.get();
     return new ReplicaStatus(

@@ -1,6 +1,6 @@
 /**
- * The actor that runs one replica of a partition, with its timers, its peers and its access to the
- * log. The decisions are in {@code replica} and {@code replication}. Start with {@code
- * PartitionReplica}.
+ * The actor that runs one replica of a partition, and the I/O that it performs. The decisions are made in {@code replica} and {@code replication}.
+ *
+ * <p>Start with {@code PartitionReplica}. It reaches its log through {@code LogAccess}, answers fetches through {@code FetchResponder}, and uses the object store through {@code ArchiveAccess}. Blocking operations run on other threads and report back with messages. {@code LocalReplicas} lets the rest of the process find the running replicas.
  */
 package io.tidemark.internal.replica.actor;

@@ -17,10 +17,11 @@ import io.tidemark.internal.replication.ReplicaStep;
 import java.util.UUID;
 
 /**
- * Drives one pass of the {@link LogCleaner}. It begins the pass in the log, asks for one step at a
- * time, and writes the resulting events between the replica's own.
+ * Drives one compaction run (a pass) over a replica's log, while appends continue.
  *
- * <p>Invariant: at most one step or one event is outstanding.
+ * <p>The pass first waits briefly for the newest records to be committed. The {@code LogCleaner} then finds the records that newer ones have replaced (the mark phase) and, if that is worthwhile, rewrites the surviving records (the sweep phase). The work is done in small steps with pauses, to leave disk and CPU time for clients.
+ *
+ * <p>Invariant: at most one cleaner step or one log write of the pass is outstanding.
  */
 final class CleaningPass {
   /** How long the pass waits for its last records to be committed and their transactions to end. */

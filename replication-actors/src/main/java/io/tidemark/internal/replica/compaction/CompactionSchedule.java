@@ -9,10 +9,11 @@ import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.replica.model.ReplicaInput;
 
 /**
- * Decides when a log needs a pass, and whether a pass should sweep. It remembers the last mark, so
- * that a log without dead records is not read again and again. After a restart it marks once more.
+ * Decides when a replica's log is due for compaction, and whether rewriting it is worth the I/O.
  *
- * <p>All times are in ms. {@code now} is monotonic, and {@code wallClockMs} counts from the epoch.
+ * <p>A compaction pass first scans for dead records, which newer ones have replaced (mark), and may then rewrite the log without them (sweep). This class remembers the last scan, so that a log without dead records is not read again and again. After a restart, the log is scanned once more.
+ *
+ * <p>All times are in milliseconds. {@code now} is monotonic, and {@code wallClockMs} is Unix time.
  */
 final class CompactionSchedule {
   private static final long DAY_MS = 86_400_000;
@@ -100,71 +101,71 @@ final class CompactionSchedule {
     return Math.max(LEAST_PERIOD_MS, Math.min(period, DAY_MS));
   }
 
-  boolean isDue(LogObservation at, ReplicaInput.Disk disk) {
-    return isUrgent(at)
+  boolean isDue(LogObservation observation, ReplicaInput.Disk disk) {
+    return isUrgent(observation)
         || partial
-        || !rests(at, disk) && (isDirty(at) || isDirtyWithoutLag(at))
-        || hasNews(at) && at.now() - Math.max(markedAt, createdAt) >= DAY_MS
-        || tombstonesAreDue(at);
+        || !rests(observation, disk) && (isDirty(observation) || isDirtyWithoutLag(observation))
+        || hasNewCleanableRecords(observation) && observation.now() - Math.max(markedAt, createdAt) >= DAY_MS
+        || tombstonesAreDue(observation);
   }
 
   /**
    * Returns whether a due pass may wait for replicas that are down. The first one after a start
    * may, because the next node of a rolling restart would otherwise have to copy the log.
    */
-  boolean mayWait(LogObservation at) {
-    return !isUrgent(at) || markedAt == NEVER && at.now() - createdAt < periodMs();
+  boolean mayWait(LogObservation observation) {
+    return !isUrgent(observation) || markedAt == NEVER && observation.now() - createdAt < periodMs();
   }
 
   /** Returns whether the maximum lag requires a pass. */
-  private boolean isUrgent(LogObservation at) {
-    if (!settings.hasMaxLag() || at.now() - markedAt < periodMs()) {
+  private boolean isUrgent(LogObservation observation) {
+    if (!settings.hasMaxLag() || observation.now() - markedAt < periodMs()) {
       return false;
     }
     // The first pass also erases write-ahead files, which passes without a maximum lag have left.
-    boolean first = markedAt == NEVER && at.log().cleaning().pass() > 0;
-    return first || hasNews(at) || at.log().hasResidue() && at.cleanable() == at.log().endOffset();
+    boolean first = markedAt == NEVER && observation.log().cleaning().pass() > 0;
+    return first || hasNewCleanableRecords(observation) || observation.log().hasResidue() && observation.cleanable() == observation.log().endOffset();
   }
 
-  private boolean hasNews(LogObservation at) {
-    return at.cleanable() > Math.max(markedTo, at.log().startOffset())
-        && youngTimestamp <= youngAfter(at);
+  private boolean hasNewCleanableRecords(LogObservation observation) {
+    return observation.cleanable() > Math.max(markedTo, observation.log().startOffset())
+        && youngTimestamp <= youngAfter(observation);
   }
 
-  private long youngAfter(LogObservation at) {
-    return settings.minLagMs() == 0 ? Long.MAX_VALUE : at.wallClockMs() - settings.minLagMs();
+  private long youngAfter(LogObservation observation) {
+    return settings.minLagMs() == 0 ? Long.MAX_VALUE : observation.wallClockMs() - settings.minLagMs();
   }
 
   long restEndsAt() {
     return isInternal ? markedAt + REST_MS : NEVER;
   }
 
-  private boolean rests(LogObservation at, ReplicaInput.Disk disk) {
-    return at.now() < restEndsAt()
-        && at.log().bytes() - markedBytes < REST_BYTES
+  private boolean rests(LogObservation observation, ReplicaInput.Disk disk) {
+    return observation.now() < restEndsAt()
+        && observation.log().bytes() - markedBytes < REST_BYTES
         && !disk.nearlyFull()
-        && disk.freeBytes() >= 2 * at.log().liveBytes() + REST_FREE_BYTES;
+        && disk.freeBytes() >= 2 * observation.log().liveBytes() + REST_FREE_BYTES;
   }
 
-  private boolean isDirty(LogObservation at) {
-    long sinceMark = at.now() - markedAt;
+  private boolean isDirty(LogObservation observation) {
+    long sinceMark = observation.now() - markedAt;
     long dirty =
-        at.log().bytes() - markedBytes + (sinceMark >= settings.minLagMs() ? leftBytes : 0);
-    return hasNews(at)
-        && dirty >= settings.minCleanableDirtyRatio() * at.log().liveBytes()
+        observation.log().bytes() - markedBytes + (sinceMark >= settings.minLagMs() ? leftBytes : 0);
+    return hasNewCleanableRecords(observation)
+        && dirty >= settings.minCleanableDirtyRatio() * observation.log().liveBytes()
         && (dirty >= SMALL_PASS_BYTES || sinceMark >= SMALL_PASS_MS);
   }
 
-  private boolean isDirtyWithoutLag(LogObservation at) {
+  private boolean isDirtyWithoutLag(LogObservation observation) {
     // The count begins again when the state is loaded again.
-    long fresh = at.noLagBytes() - (at.noLagBytes() < markedNoLagBytes ? 0 : markedNoLagBytes);
+    long fresh = observation.noLagBytes() - (observation.noLagBytes() < markedNoLagBytes ? 0 : markedNoLagBytes);
     return fresh >= SMALL_PASS_BYTES
-        && fresh >= settings.minCleanableDirtyRatio() * at.log().liveBytes();
+        && fresh >= settings.minCleanableDirtyRatio() * observation.log().liveBytes();
   }
 
-  private boolean tombstonesAreDue(LogObservation at) {
-    return haveExpired(at.log(), at.wallClockMs())
-        && (!hasNews(at) || !haveExpired(at.log(), markedAtWallClockMs));
+  private boolean tombstonesAreDue(LogObservation observation) {
+    return haveExpired(observation.log(), observation.wallClockMs())
+        && (!hasNewCleanableRecords(observation) || !haveExpired(observation.log(), markedAtWallClockMs));
   }
 
   private boolean haveExpired(LogState log, long wallClockMs) {
@@ -175,41 +176,41 @@ final class CompactionSchedule {
   /**
    * @param limit see {@link ReplicaInput.LimitCompaction}
    */
-  CompactionPassPlan.Retained retained(LogObservation at, long limit) {
+  CompactionPassPlan.Retained retained(LogObservation observation, long limit) {
     return new CompactionPassPlan.Retained(
-        limit, youngAfter(at), !haveExpired(at.log(), at.wallClockMs()), isInternal);
+        limit, youngAfter(observation), !haveExpired(observation.log(), observation.wallClockMs()), isInternal);
   }
 
   /**
    * With the default ratio, a sweep needs a third of the bytes to be dead. It then writes at most
    * two bytes for each byte that it frees.
    *
-   * @param at when the mark began
+   * @param observation when the mark began
    * @param erases whether every dead record must leave the disk
    */
-  boolean isWorthSweeping(LogObservation at, Marked marked, boolean erases) {
+  boolean isWorthSweeping(LogObservation observation, Marked marked, boolean erases) {
     CleanerProgress.Bytes bytes = marked.bytes();
     // Only a sweep lets tombstones begin to expire.
     long gain =
-        bytes.dead() + (at.log().cleaning().range().expiring().isEmpty() ? bytes.tombstones() : 0);
+        bytes.dead() + (observation.log().cleaning().range().expiring().isEmpty() ? bytes.tombstones() : 0);
     double share = erases ? 0 : Math.min(0.5, settings.minCleanableDirtyRatio()) * 2 / 3;
     return gain > 0 && gain >= share * bytes.all()
-        || erases && at.log().hasResidue()
-        || haveExpired(at.log(), at.wallClockMs()) && !hasNews(at)
+        || erases && observation.log().hasResidue()
+        || haveExpired(observation.log(), observation.wallClockMs()) && !hasNewCleanableRecords(observation)
         || marked.partial()
         || withoutSweep >= MAX_WITHOUT_SWEEP;
   }
 
   /**
-   * @param at when the mark began
+   * @param observation when the mark began
    */
-  void passEnded(LogObservation at, Marked marked, boolean swept) {
-    markedAt = at.now();
-    markedAtWallClockMs = at.wallClockMs();
+  void passEnded(LogObservation observation, Marked marked, boolean swept) {
+    markedAt = observation.now();
+    markedAtWallClockMs = observation.wallClockMs();
     markedTo = marked.firstDirty();
-    markedNoLagBytes = at.noLagBytes();
-    markedBytes = at.log().bytes();
-    leftBytes = share(at.log().liveBytes(), marked.bytes().dirty(), marked);
+    markedNoLagBytes = observation.noLagBytes();
+    markedBytes = observation.log().bytes();
+    leftBytes = share(observation.log().liveBytes(), marked.bytes().dirty(), marked);
     youngTimestamp = marked.youngTimestamp();
     partial = marked.partial();
     withoutSweep = swept ? 0 : withoutSweep + 1;

@@ -24,9 +24,9 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * The compaction of one replica, whatever its role. It starts a {@link CleaningPass} when the
- * {@link CompactionSchedule} or a request wants one and nothing holds it back. A failed pass is
- * retried.
+ * Starts and supervises log compaction on one replica. Leaders and followers compact their logs independently.
+ *
+ * <p>A run ({@link CleaningPass}) is due when the {@link CompactionSchedule} says so or an operator requests it. It may have to wait for lagging replicas, for uploads to the backup store, or for another partition's run on this node. Failed runs are retried with a backoff, and overdue runs appear in the replica's status.
  */
 public final class ReplicaCompactor {
   private static final long MS = ReplicaSettings.NANOS_PER_MS;
@@ -43,7 +43,7 @@ public final class ReplicaCompactor {
   private record Request(long token, long endOffset) {}
 
   private final LogWriter writer;
-  private final CleanerPermit turn;
+  private final CleanerPermit permit;
   private final long checkIntervalMs;
 
   /** The requests that wait for a pass, oldest first. */
@@ -91,9 +91,9 @@ public final class ReplicaCompactor {
   private long unstableSince;
   private CompactionStatus status = CompactionStatus.NONE;
 
-  public ReplicaCompactor(LogWriter writer, CleanerPermit turn, long checkIntervalMs) {
+  public ReplicaCompactor(LogWriter writer, CleanerPermit permit, long checkIntervalMs) {
     this.writer = writer;
-    this.turn = turn;
+    this.permit = permit;
     this.checkIntervalMs = checkIntervalMs;
   }
 
@@ -134,7 +134,7 @@ public final class ReplicaCompactor {
       configure(settings, step);
     }
     if (pass != null && pass.outcome() == null) {
-      pass.advance(moment(step), highWatermark, limit(), uploads, step);
+      pass.advance(observe(step), highWatermark, limit(), uploads, step);
     }
     if (pass != null && pass.outcome() != null) {
       ended(pass.outcome(), step);
@@ -202,28 +202,28 @@ public final class ReplicaCompactor {
     clockDifference = check.wallClockMs() - step.now() / MS;
     needsSpace =
         check.disk().nearlyFull() || check.disk().freeBytes() < 2 * writer.log().liveBytes();
-    LogObservation at = moment(step);
-    if (at.now() < schedule.restEndsAt()) {
+    LogObservation observation = observe(step);
+    if (observation.now() < schedule.restEndsAt()) {
       nextCheckNanos = Math.min(nextCheckNanos, schedule.restEndsAt() * MS);
     }
-    catchUps.look(followers, view.state().isr(), at.now());
+    catchUps.look(followers, view.state().isr(), observation.now());
     boolean due =
         pass != null
             || !waiting.isEmpty()
             || status.failure() != null
-            || schedule.isDue(at, check.disk());
-    dueSince = due ? Math.min(dueSince, at.now()) : NOT_DUE;
+            || schedule.isDue(observation, check.disk());
+    dueSince = due ? Math.min(dueSince, observation.now()) : NOT_DUE;
     String obstacle =
-        pass != null ? "the pass is still running" : due ? obstacle(at, check.disk(), step) : null;
+        pass != null ? "the pass is still running" : due ? obstacle(observation, check.disk(), step) : null;
     if (pass == null && (!due || obstacle != null)) {
-      turn.leave(this);
+      permit.leave(this);
     } else if (pass == null) {
       obstacle = startInTurn(check.salt(), step);
     }
-    reportOverdue(at, obstacle);
+    reportOverdue(observation, obstacle);
   }
 
-  private LogObservation moment(ReplicaStep step) {
+  private LogObservation observe(ReplicaStep step) {
     LogState log = writer.log();
     long now = step.now() / MS;
     return new LogObservation(
@@ -243,8 +243,8 @@ public final class ReplicaCompactor {
   }
 
   /** Why a due pass cannot start; null if it can. */
-  private String obstacle(LogObservation at, ReplicaInput.Disk disk, ReplicaStep step) {
-    if (highWatermark < at.log().cleaning().highWatermark()) {
+  private String obstacle(LogObservation observation, ReplicaInput.Disk disk, ReplicaStep step) {
+    if (highWatermark < observation.log().cleaning().highWatermark()) {
       String reason = "the replica is still catching up with its leader";
       fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, reason, step);
       return reason;
@@ -252,7 +252,7 @@ public final class ReplicaCompactor {
     if (awaitsStep) {
       return "a read of the last pass has not ended";
     }
-    if (at.log().hasRemotePart()) {
+    if (observation.log().hasRemotePart()) {
       String reason = "the topic was tiered, and has records that are only in the object store";
       fail(ErrorCode.INVALID_REQUEST, reason, step);
       return reason;
@@ -261,29 +261,29 @@ public final class ReplicaCompactor {
       return null;
     }
     if (uploads.isUploadingBase() && !disk.nearlyFull()
-        || !needsSpace && !uploads.allows(at.log(), 0)) {
+        || !needsSpace && !uploads.allows(observation.log(), 0)) {
       return "the cleaned log is being uploaded";
     }
-    if (at.now() < retryAt) {
+    if (observation.now() < retryAt) {
       nextCheckNanos = Math.min(nextCheckNanos, retryAt * MS);
       return "the last pass failed: " + status.failure();
     }
     boolean inSync = view.state().isr().containsAll(view.state().replicas());
 
-    boolean waitsForDown = schedule.mayWait(at) && at.now() - dueSince < OUT_OF_SYNC_WAIT_MS;
-    boolean mayWait = !needsSpace && (waitsForDown || catchUps.isAnyAdvancing(at.now()));
+    boolean waitsForDown = schedule.mayWait(observation) && observation.now() - dueSince < OUT_OF_SYNC_WAIT_MS;
+    boolean mayWait = !needsSpace && (waitsForDown || catchUps.isAnyAdvancing(observation.now()));
     return !inSync && mayWait ? "a replica is out of sync" : null;
   }
 
   private String startInTurn(UUID salt, ReplicaStep step) {
-    long wait = turn.await(this);
+    long wait = permit.await(this);
     if (wait > 0 || writer.hasCleanerEvent()) {
       nextCheckNanos = Math.min(nextCheckNanos, step.now() + Math.max(wait, 5 * MS));
       return "the node is cleaning other partitions";
     }
     passIsRequested = !waiting.isEmpty();
     boolean erases = passIsRequested || schedule.settings().hasMaxLag();
-    pass = new CleaningPass(writer, schedule, turn.sizes(), salt, erases, isUrgent());
+    pass = new CleaningPass(writer, schedule, permit.sizes(), salt, erases, isUrgent());
     pass.start(step);
     return "the pass is still running";
   }
@@ -355,11 +355,11 @@ public final class ReplicaCompactor {
             deadBytes);
   }
 
-  private void reportOverdue(LogObservation at, String obstacle) {
+  private void reportOverdue(LogObservation observation, String obstacle) {
     long stable = stableOffset();
     if (stable >= unstableOffset) {
-      unstableOffset = at.log().endOffset();
-      unstableSince = at.now();
+      unstableOffset = observation.log().endOffset();
+      unstableSince = observation.now();
     }
     CompactionSettings settings = schedule.settings();
     long since = dueSince;
@@ -367,14 +367,14 @@ public final class ReplicaCompactor {
     if (settings.hasMaxLag() && unstableSince < since) {
       since = unstableSince;
       reason =
-          (stable < at.log().lastStableOffset(highWatermark)
+          (stable < observation.log().lastStableOffset(highWatermark)
                   ? "the record at offset %s is not uploaded"
                   : "the record at offset %s is not committed, or its transaction is open")
               .formatted(stable);
     }
     long allowed =
         settings.hasMaxLag() ? Math.max(1_000, settings.maxLagMs() / 2) : 2 * OUT_OF_SYNC_WAIT_MS;
-    long overdue = Math.max(0, at.now() - Math.min(since, at.now()) - allowed);
+    long overdue = Math.max(0, observation.now() - Math.min(since, observation.now()) - allowed);
     status =
         new CompactionStatus(
             status.failure(),
@@ -382,8 +382,8 @@ public final class ReplicaCompactor {
             overdue > 0 ? reason : null,
             status.passes(),
             status.freedBytes(),
-            at.log().cleaning().bytes(),
-            at.log().liveBytes(),
+            observation.log().cleaning().bytes(),
+            observation.log().liveBytes(),
             status.deadBytes());
   }
 
@@ -391,7 +391,7 @@ public final class ReplicaCompactor {
   public void releaseTurn() {
     awaitsStep |= pass != null && pass.isWorking();
     pass = null;
-    turn.leave(this);
+    permit.leave(this);
   }
 
   /** Answers all waiting requests with an error. */

@@ -12,11 +12,9 @@ import io.tidemark.internal.replication.leader.LeaderCore;
 import java.nio.ByteBuffer;
 
 /**
- * A leader's part in a backup: it holds its high watermark until the controller has that of every
- * partition. It ends the hold by itself when the controller is late.
+ * Briefly stops a partition leader's high watermark from advancing while the controller collects the offsets for a backup. Because all partitions are paused together, the offsets describe one consistent moment.
  *
- * <p>The controller notices that by a high watermark that has moved. So late, lost and repeated
- * requests can only make a backup fail.
+ * <p>The pause ends by itself after a timeout, so a failed controller cannot block commits. The controller detects an expired pause because the high watermark has moved. Late, lost or repeated requests can therefore make a backup attempt fail, but cannot make it inconsistent.
  */
 public final class HighWatermarkPause {
 

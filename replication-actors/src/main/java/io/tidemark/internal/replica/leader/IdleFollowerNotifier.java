@@ -9,12 +9,11 @@ import io.tidemark.internal.replication.leader.FollowerProgress;
 import io.tidemark.internal.replication.leader.LeaderCore;
 
 /**
- * A leader's duties to in-sync followers whose fetches wait here for minutes. Such a follower does
- * not notice that its fetch or the answer was lost. So the leader wakes a follower that lacks
- * something and does not fetch.
+ * Lets a partition's leader prompt an in-sync follower that is behind but has stopped fetching.
  *
- * <p>Invariants: an idle leader has no deadline here. Only fetches acknowledge records, so a lost
- * wake-up costs time, and never a record.
+ * <p>To keep idle partitions cheap, a follower's fetch may wait at the leader for minutes. If that fetch or its response is lost, the follower would not notice for just as long, and new records could not be committed. The leader therefore sends it a wake-up request.
+ *
+ * <p>Invariants: an idle leader needs no timer for this. Only fetches acknowledge records, so a lost wake-up causes a delay but no data loss.
  */
 public final class IdleFollowerNotifier {
   /** The answer to a wake-up is not needed, and no other request has this ID. */

@@ -27,11 +27,11 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 
 /**
- * The commit rule of a partition: a record is committed when all in-sync replicas have it (KIP-497,
- * KIP-903).
+ * Maintains a partition leader's set of in-sync replicas (ISR), and decides what is committed: the records that all members have, provided that the set has its minimum size.
  *
- * <p>Invariant: the high watermark waits for the maximal ISR. It contains every replica that the
- * controller may consider in sync, whatever the result of the current proposal is.
+ * <p>The controller elects new leaders from the ISR, so the leader cannot change the set by itself. It proposes adding followers that have caught up and removing those that lag (KIP-497, KIP-903). Until it learns the outcome, either the old or the new set may be in force.
+ *
+ * <p>Invariant: the high watermark waits for the maximal ISR, which is the union of the confirmed set and all sets proposed since. Every replica that the controller may consider in sync therefore has all committed records.
  */
 public class InSyncReplicas implements CommitRule {
   private final int self;
@@ -40,12 +40,12 @@ public class InSyncReplicas implements CommitRule {
 
   private IntPredicate keptOut = replica -> false;
   private PartitionView view;
-  private Set<Integer> committed;
+  private Set<Integer> committedIsr;
 
   /** The committed ISR and all members of proposals since. */
-  private final Set<Integer> maximal = new HashSet<>();
+  private final Set<Integer> maximalIsr = new HashSet<>();
 
-  private Set<Integer> proposed;
+  private Set<Integer> proposedIsr;
 
   /**
    * The proposal's members, with the incarnations that were complete; null before it is sent. A
@@ -69,10 +69,10 @@ public class InSyncReplicas implements CommitRule {
    */
   public void adopt(PartitionView newer) {
     view = newer;
-    committed = new LinkedHashSet<>(newer.state().isr());
-    maximal.clear();
-    maximal.addAll(committed);
-    proposed = null;
+    committedIsr = new LinkedHashSet<>(newer.state().isr());
+    maximalIsr.clear();
+    maximalIsr.addAll(committedIsr);
+    proposedIsr = null;
     proposal.end(NEVER);
   }
 
@@ -84,7 +84,9 @@ public class InSyncReplicas implements CommitRule {
     view = newer;
   }
 
-  /** These followers do not join, and the high watermark waits for them only as members. */
+  /**
+ * Sets which followers may not join the ISR. The high watermark waits for such a follower only while it is still a member.
+ */
   public void keepOut(IntPredicate followers) {
     keptOut = followers;
   }
@@ -94,19 +96,21 @@ public class InSyncReplicas implements CommitRule {
   }
 
   boolean hasMinInsync() {
-    return committed.size() >= view.effectiveMinInsync();
+    return committedIsr.size() >= view.effectiveMinInsync();
   }
 
   int size() {
-    return committed.size();
+    return committedIsr.size();
   }
 
   public boolean contains(int replica) {
-    return committed.contains(replica);
+    return committedIsr.contains(replica);
   }
 
   @Override
   public long committed(long endOffset, Map<Integer, FollowerProgress> followers, long now) {
+    // Commit nothing below the minimum size. Replicas that left the ISR at that point thus keep all
+    // committed records, and remain eligible as leaders.
     if (!hasMinInsync()) {
       return NONE;
     }
@@ -129,13 +133,13 @@ public class InSyncReplicas implements CommitRule {
   }
 
   boolean isInMaximalIsr(int replica) {
-    return maximal.contains(replica);
+    return maximalIsr.contains(replica);
   }
 
   /** The lowest log start offset of the in-sync followers; −1 while one of them is unknown. */
   long lowestStart(Map<Integer, FollowerProgress> followers) {
     long lowest = Long.MAX_VALUE;
-    for (int replica : maximal) {
+    for (int replica : maximalIsr) {
       FollowerProgress progress = followers.get(replica);
       if (replica != self) {
         boolean isKnown = progress != null && progress.hasFetched();
@@ -147,7 +151,7 @@ public class InSyncReplicas implements CommitRule {
 
   /** The other replicas that the controller may have elected as leader by now. */
   Set<Integer> electable() {
-    Set<Integer> others = new HashSet<>(maximal);
+    Set<Integer> others = new HashSet<>(maximalIsr);
     others.addAll(view.state().elr());
     others.remove(self);
     return others;
@@ -163,7 +167,7 @@ public class InSyncReplicas implements CommitRule {
 
   /** Returns whether a proposal is in progress, answered or not. */
   boolean isPending() {
-    return proposed != null;
+    return proposedIsr != null;
   }
 
   /**
@@ -224,7 +228,7 @@ public class InSyncReplicas implements CommitRule {
     boolean joins =
         !isPending()
             && progress != null
-            && !committed.contains(replica)
+            && !committedIsr.contains(replica)
             && !keptOut.test(replica)
             && progress.hasFetched()
             && progress.endOffset() >= leader.highWatermark()
@@ -232,7 +236,7 @@ public class InSyncReplicas implements CommitRule {
             && progress.startOffset() >= leader.startOffset()
             && isEligible(replica, progress);
     if (joins) {
-      Set<Integer> larger = new LinkedHashSet<>(committed);
+      Set<Integer> larger = new LinkedHashSet<>(committedIsr);
       larger.add(replica);
       propose(larger, leader, step);
     }
@@ -248,7 +252,7 @@ public class InSyncReplicas implements CommitRule {
 
   /** Removes followers that have not kept up, so that writes can continue without them. */
   public void maybeShrink(LeaderCore leader, long endOffset, ReplicaStep step) {
-    Set<Integer> lagging = new LinkedHashSet<>(committed);
+    Set<Integer> lagging = new LinkedHashSet<>(committedIsr);
     lagging.removeIf(
         replica -> {
           FollowerProgress progress = leader.followers().get(replica);
@@ -263,7 +267,7 @@ public class InSyncReplicas implements CommitRule {
 
   /** Proposes the ISR without these members; only if no proposal is pending. */
   void remove(Collection<Integer> followers, String reason, LeaderCore leader, ReplicaStep step) {
-    Set<Integer> kept = new LinkedHashSet<>(committed);
+    Set<Integer> kept = new LinkedHashSet<>(committedIsr);
     kept.removeAll(followers);
     step.add(
         new Report(
@@ -279,14 +283,14 @@ public class InSyncReplicas implements CommitRule {
    */
   public void maybeRecover(LeaderCore leader, ReplicaStep step) {
     if (view.state().recovering() && leader.isStarted() && !isPending()) {
-      propose(committed, leader, step);
+      propose(committedIsr, leader, step);
     }
   }
 
   private void propose(Set<Integer> isr, LeaderCore leader, ReplicaStep step) {
-    proposed = isr;
+    proposedIsr = isr;
     members = null;
-    maximal.addAll(isr);
+    maximalIsr.addAll(isr);
     send(leader, step);
   }
 
@@ -304,7 +308,7 @@ public class InSyncReplicas implements CommitRule {
   }
 
   private void send(LeaderCore leader, ReplicaStep step) {
-    members = members == null ? membersOf(proposed, leader) : members;
+    members = members == null ? membersOf(proposedIsr, leader) : members;
     long requestId =
         proposal.send(step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS);
     step.add(
@@ -334,7 +338,8 @@ public class InSyncReplicas implements CommitRule {
    * @return the partition's new state; null when nothing changes
    */
   public PartitionState answered(long answeredId, ErrorCode error, PartitionState state, long now) {
-    // The broker gives an attempt back as timed out when its repetition arrives.
+    // A timeout decides nothing. The broker also reports one for an attempt that a retry has
+    // replaced.
     if (!proposal.awaits(answeredId) || error == ErrorCode.REQUEST_TIMED_OUT) {
       return null;
     }
@@ -342,7 +347,7 @@ public class InSyncReplicas implements CommitRule {
     return switch (error) {
       case NONE -> state;
       case INELIGIBLE_REPLICA -> {
-        proposed = committed;
+        proposedIsr = committedIsr;
         members = null;
         yield null;
       }
@@ -351,6 +356,7 @@ public class InSyncReplicas implements CommitRule {
           INVALID_REQUEST,
           STALE_BROKER_EPOCH,
           UNKNOWN_TOPIC_ID -> {
+        // Repeating the proposal cannot succeed. Keep the maximal ISR until newer metadata arrives.
         proposal.retryAt(NEVER);
         yield null;
       }

@@ -22,13 +22,11 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Confirms the leadership before a client learns where the log ends. A leader that is cut off from
- * the others may not know that a new leader has committed more records. So before it answers, it
- * asks all replicas that may have become leader whether they are still in its epoch (Raft thesis
- * §6.4, with the in-sync replicas instead of the majority).
+ * Confirms that a partition's leader has not been replaced before it tells a client where the log ends.
  *
- * <p>Invariant: a round of questions is valid only for requests that arrived before it began. So it
- * also confirms the rounds before it, which may still be under way (M25).
+ * <p>During a network partition, a new leader may have committed more records, and the old leader's answer would cause a stale read. The leader therefore asks every replica that could have been elected whether it is still in this epoch. This is Raft's read index (thesis §6.4), with the electable replicas in place of a majority. Waiting requests share one round of such checks.
+ *
+ * <p>Invariant: a round counts only for requests that arrived before it began. It thus also confirms earlier rounds that are still in flight (M25).
  */
 public final class LeadershipCheck {
   static final int MAX_WAITING = 1_000;
@@ -49,7 +47,7 @@ public final class LeadershipCheck {
 
   private final LeaderCore leader;
   private final InSyncReplicas isr;
-  private final SlowFollowerDetector slow;
+  private final SlowFollowerDetector slowFollowers;
   private final ReplicaSettings settings;
   private final RoundPacer pacer = new RoundPacer(RoundPacerSettings.DEFAULT);
 
@@ -73,12 +71,12 @@ public final class LeadershipCheck {
   public LeadershipCheck(
       LeaderCore leader,
       InSyncReplicas isr,
-      SlowFollowerDetector slow,
+      SlowFollowerDetector slowFollowers,
       ReplicaSettings settings,
       RequestIdGenerator ids) {
     this.leader = leader;
     this.isr = isr;
-    this.slow = slow;
+    this.slowFollowers = slowFollowers;
     this.settings = settings;
     this.ids = ids;
   }
@@ -90,12 +88,12 @@ public final class LeadershipCheck {
       return;
     }
     if (covered > 0 && hasOnlyProbes()) {
-      // The silence so far has held up nobody.
+      // Only latency probes have waited so far, so the timeouts start again for this request.
       timeOldest(step);
       expiresAt = step.now() + timeoutNanos();
     }
     waiting.add(new Waiting(ask, answer));
-    next(step);
+    maybeStartRound(step);
   }
 
   private boolean hasOnlyProbes() {
@@ -103,7 +101,7 @@ public final class LeadershipCheck {
         && waiting.stream().allMatch(Waiting::isProbe);
   }
 
-  private void next(ReplicaStep step) {
+  private void maybeStartRound(ReplicaStep step) {
     boolean starts = !waiting.isEmpty() && pacer.tryStart(0, false, step.now());
     nextRoundAt = pacer.nextDeadline(step.now());
     if (!starts) {
@@ -118,7 +116,7 @@ public final class LeadershipCheck {
       timeOldest(step);
     }
     ask(round, step);
-    settle(step);
+    completeConfirmedRounds(step);
   }
 
   private void timeOldest(ReplicaStep step) {
@@ -156,19 +154,19 @@ public final class LeadershipCheck {
       rounds.stream()
           .takeWhile(it -> it != round)
           .forEach(it -> it.questions().values().remove(replica));
-      settle(step);
+      completeConfirmedRounds(step);
     } else if (response.error() == ErrorCode.FENCED_LEADER_EPOCH) {
       end(ErrorCode.NOT_LEADER_OR_FOLLOWER, step);
     }
   }
 
-  private void settle(ReplicaStep step) {
+  private void completeConfirmedRounds(ReplicaStep step) {
     while (!rounds.isEmpty() && rounds.peek().questions().isEmpty()) {
       pacer.ended(rounds.peek().startedAt(), 0, 0, step.now());
       takeOldest().forEach(each -> each.answer().accept(step));
       timeOldest(step);
     }
-    next(step);
+    maybeStartRound(step);
   }
 
   private List<Waiting> takeOldest() {
@@ -184,7 +182,7 @@ public final class LeadershipCheck {
   /** A replica that can no longer lead, by a decision of this epoch, need not confirm. */
   public void membersChanged(ReplicaStep step) {
     rounds.forEach(it -> it.questions().values().retainAll(isr.electable()));
-    settle(step);
+    completeConfirmedRounds(step);
   }
 
   public void timePassed(ReplicaStep step) {
@@ -198,14 +196,14 @@ public final class LeadershipCheck {
         ask(rounds.peek(), step);
       }
     }
-    settle(step);
+    completeConfirmedRounds(step);
   }
 
   private void checkSilence(ReplicaStep step) {
     overdue =
         silence.isOver(settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS, step.now());
     if (overdue && !hasOnlyProbes()) {
-      slow.maybeRemoveSilent(rounds.peek().questions().values(), leader, step);
+      slowFollowers.maybeRemoveSilent(rounds.peek().questions().values(), leader, step);
     }
   }
 

@@ -19,13 +19,9 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The start offset of a leader's log. Retention and delete requests advance it (KIP-107). Followers
- * learn it with their fetches.
+ * Deletes old records on a partition's leader by advancing the log start offset, for retention or on request (KIP-107). For a tiered topic, it also advances the local start offset, below which records exist only in the object store. Followers learn both offsets from fetch responses.
  *
- * <p>Invariants: it is never above the high watermark, so only committed records are deleted. A
- * deletion is confirmed when all in-sync replicas have done it, so that no later leader has the
- * records. It passes the archived offset only when the disk is nearly full. The local start of a
- * tiered log never does, and is always an offset at which an object can end.
+ * <p>Invariants: only committed records are deleted. A deletion is confirmed only when all in-sync replicas have applied it, so that the records cannot reappear after a failover. If there is an object store, the log start passes records that are not uploaded only when the disk is nearly full. The local start never does, and is always an offset at which an uploaded object can end.
  */
 public final class LogStartOffsetTracker {
   private static final int MAX_WAITING = 1_000;
@@ -96,7 +92,8 @@ public final class LogStartOffsetTracker {
     if (uploads != null && check.diskNearlyFull()) {
       advance(deletedTo, step);
     }
-    // It may be the wrong store. The right one would then lack the records that leave the disk now.
+    // A store that lacks tiered records may be configured by mistake. Keep the local records,
+    // because the correct store would not have them.
     if (topic.tiering() != null
         && uploads != null
         && (!uploads.lacksTieredRecords() || check.diskNearlyFull())) {
@@ -177,7 +174,7 @@ public final class LogStartOffsetTracker {
     deletedTo = Math.max(deletedTo, offset);
     advance(uploadedOf(offset), step);
     if (requestedStart < offset) {
-      // It tells whether the disk is nearly full.
+      // The deletion waits for an upload. The check finds out whether the disk is too full to wait.
       step.add(new ReplicaEffect.CheckRetention());
     }
     confirm(step);

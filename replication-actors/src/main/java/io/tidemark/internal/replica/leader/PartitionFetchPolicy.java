@@ -10,8 +10,7 @@ import io.tidemark.internal.replication.throttle.TokenBucket;
 import java.util.Map;
 
 /**
- * Only the assigned replicas follow a partition. Those outside the ISR are throttled, and serve no
- * readers.
+ * The rules by which a partition's leader treats fetches. Only assigned replicas with a current broker epoch may fetch as followers, and those outside the ISR are throttled. A consumer in another rack is redirected to an in-sync follower in that rack, if there is one (KIP-392).
  */
 public final class PartitionFetchPolicy implements FetchPolicy {
   private final InSyncReplicas isr;
@@ -38,7 +37,9 @@ public final class PartitionFetchPolicy implements FetchPolicy {
     return isr.contains(replica) ? null : throttle;
   }
 
-  /** The writers of internal topics pace their appends. Producers' would each cost a message. */
+  /**
+ * Only internal topics push records, because their writers limit how often they append. On other topics, each small append of a producer would cost an extra message.
+ */
   @Override
   public boolean pushesTo(int replica) {
     return isr.view().topic().internal() && isr.contains(replica);

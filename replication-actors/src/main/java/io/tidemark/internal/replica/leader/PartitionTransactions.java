@@ -23,11 +23,11 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * A partition leader's part in transactions. It lets a transaction begin only after its coordinator
- * has added the partition, so that a marker will end it (KIP-890).
+ * Checks transactional writes on a partition's leader, and appends the commit and abort markers that end transactions.
  *
- * <p>Invariant: the coordinator's answer counts only if no marker of that producer was appended
- * since the question.
+ * <p>A transaction that its coordinator does not know would never get a marker, and would block read_committed consumers forever. A transaction's first batch therefore waits until the coordinator confirms that this partition is part of it (KIP-890).
+ *
+ * <p>Invariant: a confirmation counts only if no marker for that producer was appended since it was requested, because the transaction may otherwise have ended already.
  */
 public final class PartitionTransactions {
   private static final int MAX_WAITING = 10_000;
@@ -72,7 +72,7 @@ public final class PartitionTransactions {
   public void produce(ValidatedProduce write, ReplicaStep step) {
     RecordBatch batch = write.batch();
     TransactionalProducer producer = write.request().transaction();
-    if (!batch.isTransactional() && known().isOpen(batch.producerId())) {
+    if (!batch.isTransactional() && logTransactions().isOpen(batch.producerId())) {
       refuse(
           write,
           ErrorCode.INVALID_TXN_STATE,
@@ -100,7 +100,7 @@ public final class PartitionTransactions {
     long id = producer.producerId();
     if (byProducer.containsKey(id)) {
       await(write, step);
-    } else if (known().openOf(id).producerEpoch() == producer.epoch()
+    } else if (logTransactions().openOf(id).producerEpoch() == producer.epoch()
         || !(produces.producers().check(write.batch()) instanceof Verdict.Accept)) {
       produces.append(write, step);
     } else if (write.batch().baseSequence() != firstSequence(producer, write.batch())) {
@@ -111,7 +111,7 @@ public final class PartitionTransactions {
           step);
     } else if (!verified) {
       await(write, step);
-    } else if (known().isOpen(id)) {
+    } else if (logTransactions().isOpen(id)) {
       refuse(
           write,
           ErrorCode.TRANSACTION_ABORTABLE,
@@ -167,17 +167,17 @@ public final class PartitionTransactions {
     return new Verification(
         id,
         producer,
-        known().markerOf(producer.producerId()).offset(),
+        logTransactions().markerOf(producer.producerId()).offset(),
         deadline,
         new ArrayList<>());
   }
 
   public void answered(long requestId, TransactionResponse response, ReplicaStep step) {
     for (Verification asked : take(it -> it.requestId() == requestId)) {
-      boolean counts =
-          known().markerOf(asked.producer().producerId()).offset() == asked.lastMarker();
+      boolean noMarkerSince =
+          logTransactions().markerOf(asked.producer().producerId()).offset() == asked.lastMarker();
       for (ValidatedProduce write : asked.writes()) {
-        boolean covered = counts && write.request().transaction().equals(asked.producer());
+        boolean covered = noMarkerSince && write.request().transaction().equals(asked.producer());
         if (covered && response instanceof TransactionResponse.Failed failed) {
           refuse(write, failed.errorOfWrite(ErrorCode.NOT_ENOUGH_REPLICAS), failed.message(), step);
         } else {
@@ -190,7 +190,7 @@ public final class PartitionTransactions {
   public void writeMarker(ReplicaInput.Asked ask, WriteMarkerRequest request, ReplicaStep step) {
     TransactionMarker marker = request.marker();
     firstTried.keySet().removeIf(it -> it.producerId() == marker.producerId());
-    LogTransactions.Marker last = known().markerOf(marker.producerId());
+    LogTransactions.Marker last = logTransactions().markerOf(marker.producerId());
     if (marker.coordinatorEpoch() < last.coordinatorEpoch()) {
       produces.fail(
           ask.token(),
@@ -204,7 +204,7 @@ public final class PartitionTransactions {
     } else if (request.mayEnd(produces.producers().epochOf(marker.producerId()))) {
       produces.appendMarker(ask.token(), marker.batch(ask.wallClockMs()), step);
     } else if (marker.producerEpoch() == last.producerEpoch()
-        && !known().isOpen(marker.producerId())) {
+        && !logTransactions().isOpen(marker.producerId())) {
       produces.waitFor(ask.token(), Acks.ALL, last.offset(), last.offset() + 1, step);
     } else {
       produces.fail(
@@ -221,13 +221,13 @@ public final class PartitionTransactions {
         ErrorCode.REQUEST_TIMED_OUT,
         "the transaction coordinator does not answer; nothing was written",
         step);
-    if (!known().open().isEmpty()) {
+    if (!logTransactions().open().isEmpty()) {
       reportHanging(step);
     }
   }
 
   private void reportHanging(ReplicaStep step) {
-    long oldest = known().firstOpenOffset();
+    long oldest = logTransactions().firstOpenOffset();
     if (oldest == oldestOpen && step.now() < reportAt) {
       return;
     }
@@ -269,7 +269,7 @@ public final class PartitionTransactions {
     return taken;
   }
 
-  private LogTransactions known() {
+  private LogTransactions logTransactions() {
     return produces.producers().transactions();
   }
 

@@ -25,8 +25,9 @@ import java.util.Deque;
 import java.util.Iterator;
 
 /**
- * A leader's writes. They are validated and collected while the disk is busy, then get their
- * offsets and are written as one event. Each is answered according to its acks.
+ * Handles produce requests on a partition's leader, from validation to the response.
+ *
+ * <p>It checks each batch's producer epoch and sequence number, so that a retry is acknowledged without being appended again. Batches that arrive while the disk is busy share the next write. The response waits for the leader's disk with acks=1, and for the high watermark with acks=all.
  *
  * <p>Invariant: each batch is checked against the log including all accepted batches, so that two
  * simultaneous retries cannot both be appended.
@@ -46,10 +47,10 @@ public final class PendingProduces {
   private final InSyncReplicas isr;
   private final ReplicaSettings settings;
   private final LogWriter writer;
-  private final PendingBatches gathered;
-  private final Deque<Waiting> forLeader = new ArrayDeque<>();
-  private final Deque<Waiting> forAll = new ArrayDeque<>();
-  private final UnknownProducerPolicy firstBatches;
+  private final PendingBatches pendingBatches;
+  private final Deque<Waiting> awaitingDisk = new ArrayDeque<>();
+  private final Deque<Waiting> awaitingCommit = new ArrayDeque<>();
+  private final UnknownProducerPolicy unknownProducers;
   private final ReplicaMemoryAccount memory;
   private ProducerStates producers;
 
@@ -60,13 +61,13 @@ public final class PendingProduces {
       InSyncReplicas isr,
       ReplicaSettings settings,
       LogWriter writer,
-      UnknownProducerPolicy firstBatches,
+      UnknownProducerPolicy unknownProducers,
       ReplicaMemoryAccount memory) {
     this.memory = memory;
-    this.firstBatches = firstBatches;
+    this.unknownProducers = unknownProducers;
     this.leader = leader;
     this.isr = isr;
-    this.gathered = new PendingBatches(leader.epoch(), writer.log().endOffset());
+    this.pendingBatches = new PendingBatches(leader.epoch(), writer.log().endOffset());
     this.settings = settings;
     this.writer = writer;
     this.producers = writer.log().producers();
@@ -75,7 +76,9 @@ public final class PendingProduces {
   /** How long a write may wait for the in-sync replicas before its result counts as unknown. */
   private static final long ACKS_TIMEOUT_NANOS = 30_000 * ReplicaSettings.NANOS_PER_MS;
 
-  /** Checks a request by itself. Returns null when it has refused the request. */
+  /**
+ * Runs the checks that need no state of the log. Returns null if it has rejected the request.
+ */
   public ValidatedProduce validate(
       ReplicaInput.Asked ask, ProduceRequest request, ReplicaStep step) {
     long token = ask.token();
@@ -104,7 +107,7 @@ public final class PendingProduces {
 
   /** The log's end, including all accepted batches. */
   public long endOffset() {
-    return gathered.endOffset();
+    return pendingBatches.endOffset();
   }
 
   /** The producers of the log, including all accepted batches. */
@@ -135,11 +138,12 @@ public final class PendingProduces {
     RecordBatch batch = write.batch();
     Acks acks = write.request().acks();
     if (acks == Acks.ALL && !requireMinInsync(token, step)) {
-      firstBatches.refused(batch, producers, step.now());
+      unknownProducers.refused(batch, producers, step.now());
       return;
     }
     if (ask.internal() && batch.baseOffset() > 0 && batch.baseOffset() != endOffset()) {
-      // A standby names the offset of a batch that depends on an earlier one, which was refused.
+      // A replicated state pipelines its appends and states their offsets. A mismatch means that an
+      // earlier batch, on which this one depends, was rejected.
       String message =
           "the batch belongs at offset %s, but the log ends at %s; nothing was written";
       fail(
@@ -151,7 +155,7 @@ public final class PendingProduces {
     }
     TopicRestoreState restore = isr.view().restore();
     if (restore.sealed()) {
-      firstBatches.refused(batch, producers, step.now());
+      unknownProducers.refused(batch, producers, step.now());
       fail(
           token,
           ErrorCode.NOT_ENOUGH_REPLICAS,
@@ -165,11 +169,12 @@ public final class PendingProduces {
     }
     String full = memory.refusalOf(batch, producers);
     if (full != null) {
-      firstBatches.refused(batch, producers, step.now());
+      unknownProducers.refused(batch, producers, step.now());
       fail(token, ErrorCode.MEMORY_FULL, full, step);
       return;
     }
-    // A standby or a coordinator would have to start again. They have limits of their own.
+    // Internal writers are exempt from this memory limit. A rejection would force a coordinator or
+    // a replicated state's leader to restart, and they have limits of their own.
     if (!ask.internal()
         && !memory.takesWrites()
         && producers.check(batch) instanceof Verdict.Accept) {
@@ -191,7 +196,7 @@ public final class PendingProduces {
       fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, message, step);
     } else if (!(verdict instanceof Verdict.Accept)) {
       throw new IllegalArgumentException("unknown verdict " + verdict);
-    } else if (!firstBatches.admits(batch, producers, step.now())) {
+    } else if (!unknownProducers.admits(batch, producers, step.now())) {
       // All clients retry this error, and know from it that nothing was written.
       String message =
           "the leader has no batch of producer %s before sequence %s; retry from the first one that has no result"
@@ -227,27 +232,27 @@ public final class PendingProduces {
       ReplicaStep step) {
     // A batch above the limit passes alone. Otherwise it could never be written.
     if ((pendingBytes > 0 && pendingBytes + batch.sizeInBytes() > settings.pendingMaxBytes())
-        || forAll.size() + forLeader.size() >= MAX_WAITING) {
+        || awaitingCommit.size() + awaitingDisk.size() >= MAX_WAITING) {
       refuseForNow(token, batch, step);
       return;
     }
-    long baseOffset = gathered.endOffset();
+    long baseOffset = pendingBatches.endOffset();
     producers = producers.append(batch, baseOffset, leader.highWatermark());
-    gathered.add(batch, received);
+    pendingBatches.add(batch, received);
     pendingBytes += batch.sizeInBytes();
     memory.countUnwritten(pendingBytes);
     long deadline = step.now() + ACKS_TIMEOUT_NANOS;
     waitFor(
-        new Waiting(token, acks, baseOffset, gathered.endOffset(), logAppendTimeMs, deadline),
+        new Waiting(token, acks, baseOffset, pendingBatches.endOffset(), logAppendTimeMs, deadline),
         step);
     flush(step);
   }
 
   private void refuseForNow(long token, RecordBatch batch, ReplicaStep step) {
-    firstBatches.refused(batch, producers, step.now());
+    unknownProducers.refused(batch, producers, step.now());
     String message =
         "the leader's disk is too slow: %s bytes and %s requests are waiting; nothing was written"
-            .formatted(pendingBytes, forAll.size() + forLeader.size());
+            .formatted(pendingBytes, awaitingCommit.size() + awaitingDisk.size());
     fail(token, ErrorCode.REQUEST_TIMED_OUT, message, step);
   }
 
@@ -257,16 +262,16 @@ public final class PendingProduces {
   }
 
   private void waitFor(Waiting waiting, ReplicaStep step) {
-    if (holds(waiting)) {
+    if (hasRequiredAcks(waiting)) {
       succeed(waiting, step);
     } else if (waiting.acks() == Acks.LEADER) {
-      forLeader.add(waiting);
+      awaitingDisk.add(waiting);
     } else if (waiting.acks() == Acks.ALL) {
-      forAll.add(waiting);
+      awaitingCommit.add(waiting);
     }
   }
 
-  private boolean holds(Waiting waiting) {
+  private boolean hasRequiredAcks(Waiting waiting) {
     return switch (waiting.acks()) {
       case NONE -> true;
       case LEADER -> waiting.endOffset() <= writer.log().endOffset();
@@ -279,10 +284,10 @@ public final class PendingProduces {
    * batches.
    */
   public void flush(ReplicaStep step) {
-    if (writer.isBusy() || gathered.isEmpty()) {
+    if (writer.isBusy() || pendingBatches.isEmpty()) {
       return;
     }
-    writer.write(new BatchesAppended(gathered.take(), leader.highWatermark()), step);
+    writer.write(new BatchesAppended(pendingBatches.take(), leader.highWatermark()), step);
   }
 
   public void persisted(LogEvent event) {
@@ -299,8 +304,8 @@ public final class PendingProduces {
 
   /** Answers writes after the log or the high watermark has advanced. */
   public void advanced(ReplicaStep step) {
-    answer(forLeader, step);
-    answer(forAll, step);
+    answer(awaitingDisk, step);
+    answer(awaitingCommit, step);
   }
 
   /**
@@ -309,7 +314,7 @@ public final class PendingProduces {
   private void answer(Deque<Waiting> queue, ReplicaStep step) {
     for (Iterator<Waiting> all = queue.iterator(); all.hasNext(); ) {
       Waiting waiting = all.next();
-      if (holds(waiting)) {
+      if (hasRequiredAcks(waiting)) {
         all.remove();
         succeed(waiting, step);
       }
@@ -330,9 +335,9 @@ public final class PendingProduces {
   }
 
   public void timePassed(ReplicaStep step) {
-    while (!forAll.isEmpty() && forAll.peek().deadlineNanos() <= step.now()) {
+    while (!awaitingCommit.isEmpty() && awaitingCommit.peek().deadlineNanos() <= step.now()) {
       fail(
-          forAll.poll().token(),
+          awaitingCommit.poll().token(),
           ErrorCode.REQUEST_TIMED_OUT,
           "the record was written, but not all in-sync replicas have confirmed it",
           step);
@@ -340,15 +345,15 @@ public final class PendingProduces {
   }
 
   public long nextDeadline() {
-    return forAll.isEmpty() ? Long.MAX_VALUE : forAll.peek().deadlineNanos();
+    return awaitingCommit.isEmpty() ? Long.MAX_VALUE : awaitingCommit.peek().deadlineNanos();
   }
 
   /** Ends the leadership. It is unknown whether the next leader's log has the waiting writes. */
   public void end(ErrorCode error, String message, ReplicaStep step) {
-    forLeader.forEach(waiting -> fail(waiting.token(), error, message, step));
-    forAll.forEach(waiting -> fail(waiting.token(), error, message, step));
-    forLeader.clear();
-    forAll.clear();
+    awaitingDisk.forEach(waiting -> fail(waiting.token(), error, message, step));
+    awaitingCommit.forEach(waiting -> fail(waiting.token(), error, message, step));
+    awaitingDisk.clear();
+    awaitingCommit.clear();
     memory.countUnwritten(0);
   }
 

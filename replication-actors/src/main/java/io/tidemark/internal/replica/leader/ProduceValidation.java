@@ -20,7 +20,7 @@ public record ProduceValidation(
   public static ProduceValidation of(ByteBuffer batches, ReplicaTopicConfig topic) {
     int[] bytes = {RecordBatches.maxDecompressedBytes(batches.remaining(), topic.maxBatchBytes())};
     try {
-      // Before any of them is decompressed.
+      // Count the batches first, so that an invalid request causes no decompression work.
       int count = RecordBatches.list(batches).size();
       if (count > 1) {
         String reason = count + " batches, but a produce request must have exactly 1";

@@ -12,16 +12,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Removes the followers from the ISR that are much slower than a majority of the replicas. A
- * follower is <i>late</i> while it has lacked records of the majority for too long. It is then
- * <i>on probation</i> until it has not been late for a pause.
+ * Lets a partition's leader remove followers from the ISR that are much slower than a majority of the replicas. Every commit waits for the whole ISR, so one degraded disk would otherwise slow all writes without ever exceeding the maximum lag time. A majority, and at least the minimum ISR size, always remains.
  *
- * <p>A busy follower is slow now and then, and a sick one each time. So the delays of slow writes
- * in a row add up, and one quick write clears them.
+ * <p>A follower is <i>late</i> when it has lacked records that the majority has for too long. The delays of consecutive slow writes add up and one quick write clears them, which distinguishes a degraded follower from a briefly busy one. A late follower goes <i>on probation</i>, and must keep up for a while before it may rejoin.
  *
- * <p>Three more rules keep the ISR from flapping. The limit grows with the time that the majority
- * itself needs, as under full load. The leader's own pauses do not count. And the pause grows when
- * a follower is late again soon.
+ * <p>Three rules keep the ISR from flapping. The time limit grows with the majority's own latency, pauses of the leader's process do not count, and probation gets longer if a follower is soon late again.
  */
 public class SlowFollowerDetector {
   private static final long NOTHING = -1;
@@ -30,9 +25,8 @@ public class SlowFollowerDetector {
   private static final int PAUSE_GROWTH = 4;
 
   /**
-   * The pause grows only if a follower is late again soon: within this multiple of the first pause.
-   * A node that stops once a minute for its collector must not stay outside most of the time.
-   */
+ * Probation grows only if a follower is late again within this multiple of the first probation. A node with one garbage collection pause per minute must not spend most of its time outside the ISR.
+ */
   private static final int SOON_PAUSES = 5;
 
   /**
@@ -44,10 +38,14 @@ public class SlowFollowerDetector {
   /** Each quicker write lowers the usual time by this fraction. */
   private static final int DECAY = 16;
 
-  /** On full cores, a healthy follower may acknowledge nothing for this many usual times. */
+  /**
+ * With saturated CPUs, a healthy follower may be silent for this multiple of the majority's usual latency.
+ */
   private static final int SILENT_TIMES = 8;
 
-  /** Its delays may add up to this many, because it needs several fetches for a backlog. */
+  /**
+ * A follower's delays may add up to this multiple of the usual latency, because a backlog takes several fetches.
+ */
   private static final int SLOW_TIMES = 32;
 
   /** One incarnation of a follower. */
@@ -81,11 +79,11 @@ public class SlowFollowerDetector {
 
   private final Map<Integer, Follower> followers = new HashMap<>();
   private final InSyncReplicas isr;
-  private final long leastNanos;
+  private final long minLimitNanos;
   private final long heldBackNanos;
-  private final long mostNanos;
+  private final long maxLimitNanos;
   private final long firstFetchNanos;
-  private final long firstPauseNanos;
+  private final long firstProbationNanos;
 
   /** The end offset whose way to the majority is being timed. */
   private long timedOffset = NOTHING;
@@ -100,14 +98,16 @@ public class SlowFollowerDetector {
     this.isr = isr;
     // With a minimum size, the leader itself holds back a follower's fetch.
     long heldBackMs = settings.fetchMinBytes() > 1 ? settings.idleWaitMaxMs() : 0;
-    leastNanos = settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
+    minLimitNanos = settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
     heldBackNanos = heldBackMs * ReplicaSettings.NANOS_PER_MS;
-    mostNanos = settings.flushTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
+    maxLimitNanos = settings.flushTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
     firstFetchNanos = settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
-    firstPauseNanos = Math.min(MOST_FIRST_PAUSE_NANOS, FIRST_PAUSE_LIMITS * leastNanos);
+    firstProbationNanos = Math.min(MOST_FIRST_PAUSE_NANOS, FIRST_PAUSE_LIMITS * minLimitNanos);
   }
 
-  /** A slow follower leaves only so many members behind: a majority, and at least min ISR. */
+  /**
+ * The number of members that must remain in the ISR: a majority, and at least the minimum ISR size.
+ */
   int enough() {
     return Math.max(
         isr.view().effectiveMinInsync(), isr.view().state().replicationFactor() / 2 + 1);
@@ -152,11 +152,11 @@ public class SlowFollowerDetector {
         changed |= compare(replica, progress, holdsUp, majorityEnd, step.now());
       }
     }
-    if (maySpare(isr.size() - punctualMembers())) {
+    if (mayRemove(isr.size() - punctualMembers())) {
       isr.remove(
           isr.view().state().isr().stream().filter(this::isLate).toList(),
           "for at least %s ms (slow-follower-time-max), they have held up records that the others had; they return when they keep up"
-              .formatted(leastNanos / ReplicaSettings.NANOS_PER_MS),
+              .formatted(minLimitNanos / ReplicaSettings.NANOS_PER_MS),
           leader,
           step);
     }
@@ -169,14 +169,14 @@ public class SlowFollowerDetector {
    */
   void maybeRemoveSilent(Collection<Integer> silent, LeaderCore leader, ReplicaStep step) {
     List<Integer> members = silent.stream().filter(isr::contains).toList();
-    if (maySpare(members.size())) {
+    if (mayRemove(members.size())) {
       silent.forEach(replica -> wasSilent(replica, step.now()));
       isr.remove(
           members, "they do not answer, and hold up reads of the latest offset", leader, step);
     }
   }
 
-  private boolean maySpare(int members) {
+  private boolean mayRemove(int members) {
     return members > 0 && isr.size() - members >= enough() && !isr.isPending();
   }
 
@@ -230,7 +230,7 @@ public class SlowFollowerDetector {
   /** How long a follower may hold up records. It grows with the time that the majority needs. */
   long limitNanos(int usualTimes) {
     long scaled = PauseAwareTimer.limit(usualTimes * usualNanos, lastNanos);
-    return Math.max(leastNanos, Math.min(scaled, mostNanos));
+    return Math.max(minLimitNanos, Math.min(scaled, maxLimitNanos));
   }
 
   /**
@@ -241,34 +241,34 @@ public class SlowFollowerDetector {
    */
   private boolean compare(
       int replica, FollowerProgress progress, boolean holdsUp, long majorityEnd, long now) {
-    Follower it = followers.get(replica);
-    if (it == null || it.brokerEpoch != progress.brokerEpoch()) {
-      it = new Follower(progress.brokerEpoch());
-      followers.put(replica, it);
+    Follower follower = followers.get(replica);
+    if (follower == null || follower.brokerEpoch != progress.brokerEpoch()) {
+      follower = new Follower(progress.brokerEpoch());
+      followers.put(replica, follower);
     }
-    boolean wasLate = it.late;
-    boolean wasOnProbation = it.onProbation;
-    if (progress.endOffset() != it.endOffset) {
-      acknowledged(it, progress.endOffset(), now);
+    boolean wasLate = follower.late;
+    boolean wasOnProbation = follower.onProbation;
+    if (progress.endOffset() != follower.endOffset) {
+      acknowledged(follower, progress.endOffset(), now);
     }
-    if (progress.endOffset() >= it.owed || !(holdsUp || it.onProbation)) {
-      it.owed = NOTHING;
-      if (it.late) {
-        it.late = false;
-        it.probationUntil = Math.min(now + it.pauseNanos, it.probationFrom + longestNanos());
+    if (progress.endOffset() >= follower.owed || !(holdsUp || follower.onProbation)) {
+      follower.owed = NOTHING;
+      if (follower.late) {
+        follower.late = false;
+        follower.probationUntil = Math.min(now + follower.pauseNanos, follower.probationFrom + maxProbationNanos());
       }
     }
-    it.onProbation &= it.late || now < it.probationUntil;
-    if (it.owed == NOTHING && progress.endOffset() < majorityEnd && (holdsUp || it.onProbation)) {
-      it.owed = majorityEnd;
-      it.hasBacklog = false;
-      it.timer.start(now);
+    follower.onProbation &= follower.late || now < follower.probationUntil;
+    if (follower.owed == NOTHING && progress.endOffset() < majorityEnd && (holdsUp || follower.onProbation)) {
+      follower.owed = majorityEnd;
+      follower.hasBacklog = false;
+      follower.timer.start(now);
     }
-    if (it.owed != NOTHING && !it.late && isOver(it.timer, limitFor(it, progress), now)) {
-      it.late = true;
-      beginProbation(it, now);
+    if (follower.owed != NOTHING && !follower.late && isOver(follower.timer, limitFor(follower, progress), now)) {
+      follower.late = true;
+      beginProbation(follower, now);
     }
-    return it.late != wasLate || it.onProbation != wasOnProbation;
+    return follower.late != wasLate || follower.onProbation != wasOnProbation;
   }
 
   boolean isOver(PauseAwareTimer timer, long limit, long now) {
@@ -282,68 +282,68 @@ public class SlowFollowerDetector {
     return heldBackNanos + Math.min(PauseAwareTimer.limit(least, lastNanos), limit);
   }
 
-  private void acknowledged(Follower it, long endOffset, long now) {
-    long waited = it.owed == NOTHING ? 0 : it.timer.waitedNanos(now);
-    it.hasBacklog = endOffset < it.owed;
-    boolean keepsUp = !it.late && !it.hasBacklog && waited < quickNanos(it.onProbation);
-    it.delayNanos = keepsUp ? 0 : it.delayNanos + waited;
-    it.endOffset = endOffset;
-    it.timer.start(now);
+  private void acknowledged(Follower follower, long endOffset, long now) {
+    long waited = follower.owed == NOTHING ? 0 : follower.timer.waitedNanos(now);
+    follower.hasBacklog = endOffset < follower.owed;
+    boolean keepsUp = !follower.late && !follower.hasBacklog && waited < quickNanos(follower.onProbation);
+    follower.delayNanos = keepsUp ? 0 : follower.delayNanos + waited;
+    follower.endOffset = endOffset;
+    follower.timer.start(now);
   }
 
   /** Before its first fetch, a follower must learn of the epoch, and perhaps create its log. */
-  private long limitFor(Follower it, FollowerProgress progress) {
+  private long limitFor(Follower follower, FollowerProgress progress) {
     long silence = heldBackNanos + limitNanos(SILENT_TIMES);
     if (!progress.hasFetched()) {
       return Math.max(silence, firstFetchNanos);
     }
-    long left = heldBackNanos + limitNanos(SLOW_TIMES) - it.delayNanos;
+    long left = heldBackNanos + limitNanos(SLOW_TIMES) - follower.delayNanos;
     // The next write may be the quick one that clears the delays.
-    long chance = it.hasBacklog ? ReplicaSettings.NANOS_PER_MS : quickNanos(true);
+    long chance = follower.hasBacklog ? ReplicaSettings.NANOS_PER_MS : quickNanos(true);
     return Math.min(silence, Math.max(left, chance));
   }
 
-  private void beginProbation(Follower it, long now) {
-    if (!it.onProbation) {
-      boolean again = it.pauseNanos > 0 && now - it.probationUntil < SOON_PAUSES * firstPauseNanos;
-      it.pauseNanos =
-          again ? Math.min(PAUSE_GROWTH * it.pauseNanos, longestNanos()) : firstPauseNanos;
-      it.onProbation = true;
-      it.probationFrom = now;
+  private void beginProbation(Follower follower, long now) {
+    if (!follower.onProbation) {
+      boolean again = follower.pauseNanos > 0 && now - follower.probationUntil < SOON_PAUSES * firstProbationNanos;
+      follower.pauseNanos =
+          again ? Math.min(PAUSE_GROWTH * follower.pauseNanos, maxProbationNanos()) : firstProbationNanos;
+      follower.onProbation = true;
+      follower.probationFrom = now;
     }
   }
 
   /** Begins a probation for a follower that has held up something else than a write. */
   private void wasSilent(int replica, long now) {
-    Follower it = followers.get(replica);
-    if (it != null && !it.onProbation) {
-      beginProbation(it, now);
-      it.probationUntil = now + it.pauseNanos;
+    Follower follower = followers.get(replica);
+    if (follower != null && !follower.onProbation) {
+      beginProbation(follower, now);
+      follower.probationUntil = now + follower.pauseNanos;
     }
   }
 
-  private long longestNanos() {
-    return LONGEST_PAUSES * firstPauseNanos;
+  private long maxProbationNanos() {
+    return LONGEST_PAUSES * firstProbationNanos;
   }
 
   private boolean isLate(int replica) {
-    Follower it = followers.get(replica);
-    return it != null && it.late;
+    Follower follower = followers.get(replica);
+    return follower != null && follower.late;
   }
 
   boolean isOnProbation(int replica) {
-    Follower it = followers.get(replica);
-    return it != null && it.onProbation;
+    Follower follower = followers.get(replica);
+    return follower != null && follower.onProbation;
   }
 
   public long nextDeadline() {
     long next = Long.MAX_VALUE;
-    for (Follower it : followers.values()) {
-      if (!it.late && it.owed != NOTHING) {
-        next = Math.min(next, it.timer.nextLook());
+    for (Follower follower : followers.values()) {
+      if (!follower.late && follower.owed != NOTHING) {
+        next = Math.min(next, follower.timer.nextLook());
       }
-      if (!it.late && it.onProbation) {
-        next = Math.min(next, it.probationUntil);
+      if (!follower.late && follower.onProbation) {
+        next = Math.min(next, follower.probationUntil);
       }
     }
     return next;

@@ -11,18 +11,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Decides with which batch a producer may begin that the log does not know.
+ * Decides whether a leader accepts a batch from an idempotent producer of which its log has no record.
  *
- * <p>A sequence above 0 has two causes. The log may have forgotten the producer (KIP-360). Or the
- * batch has overtaken the producer's first batch during a change of leader. That first batch would
- * then be out of order until its producer gives up (KAFKA-15591).
+ * <p>A first sequence number above 0 has two possible causes. The log may have forgotten the producer (KIP-360), and the batch should be accepted. Or the batch has overtaken the producer's first batch during a failover, and accepting it would leave that first batch permanently out of order (KAFKA-15591).
  *
- * <p>A batch is refused only if an earlier one is certainly missing: the log knows all its
- * producers, or this replica has refused the earlier one, in any role. A needless error makes some
- * clients lose records.
+ * <p>Needless errors make some clients lose records, so a batch is rejected only if an earlier one is certainly missing: the log cannot have forgotten this producer, or this replica has itself rejected the earlier batch.
  *
- * <p>Producers retry their batches in order. If the lowest refused sequence comes again, the
- * earlier ones are gone, for example with a deleted topic of the same name.
+ * <p>Producers retry in order. If the lowest rejected sequence number arrives again, it is therefore accepted, because the earlier batches will never come. They may have gone to a deleted topic of the same name.
  */
 public final class UnknownProducerPolicy {
   private static final int MAX_PRODUCERS = 1_000;
@@ -84,7 +79,8 @@ public final class UnknownProducerPolicy {
     if (remember(batch, now)) {
       return false;
     }
-    // Otherwise so many producers could push each other out before their retries, without end.
+    // The table is full, so accept the batch. If it were rejected, producers could keep evicting
+    // each other's entries before their retries arrive.
     lowestRefused.remove(lowestRefused.keySet().iterator().next());
     return true;
   }

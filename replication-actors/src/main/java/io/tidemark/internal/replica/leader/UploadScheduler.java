@@ -17,10 +17,11 @@ import io.tidemark.internal.retry.Backoff;
 import java.util.List;
 
 /**
- * Decides when a leader uploads its records to the object store, during one epoch.
+ * Decides when a partition's leader uploads records to the object store for backups and tiered storage.
  *
- * <p>Invariants: at most one task is outstanding; only records below the last stable offset are
- * uploaded; no append and no commit waits for a task.
+ * <p>A new leader lists the store to learn what is there. It then uploads when the upload interval has passed, when enough bytes have accumulated, or on request. For a compacted topic, it occasionally uploads the whole compacted log, called a base, so that a restore need not read the entire history.
+ *
+ * <p>Invariants: at most one upload or listing is outstanding. Only records below the last stable offset are uploaded. Appends and commits never wait for the store.
  */
 public final class UploadScheduler {
   private static final long MS = ReplicaSettings.NANOS_PER_MS;

@@ -15,7 +15,9 @@ import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.replication.ReplicaEffect;
 import java.util.UUID;
 
-/** An input of a replica. */
+/**
+ * An event to which a partition replica's decision logic, {@code ReplicaCore}, reacts: a request, a response, new metadata, a timeout, or the result of I/O that it asked for. Receiving these as values lets tests and the simulator control their order.
+ */
 public sealed interface ReplicaInput {
 
   /** The log is recovered. Sent once; earlier inputs have no effect. */

@@ -7,15 +7,21 @@ import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.RecordBatch;
 
-/** What one replica holds of its node's memory, and what its leader refuses for lack of it. */
+/**
+ * Charges a replica's idempotent producer state and its unwritten batches to the node's memory budget. When memory is short, it tells the leader to reject new producers or further writes, so that clients cannot exhaust the heap.
+ */
 public final class ReplicaMemoryAccount {
-  /** With five batches. */
+  /**
+ * The estimated heap size of one producer's state, with entries for its last five batches.
+ */
   private static final int PRODUCER_BYTES = 360;
 
   private static final int MARKER_BYTES = 160;
   private static final long HOUR_NANOS = 3_600_000_000_000L;
 
-  /** A partition takes so many, whatever fills the memory. */
+  /**
+ * A partition accepts this many producers even when the memory budget is used up.
+ */
   private static final int FEW_PRODUCERS = 20;
 
   private final MemoryAccount producers;

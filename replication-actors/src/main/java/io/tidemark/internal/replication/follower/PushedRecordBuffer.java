@@ -10,11 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The records that a follower has got outside of the answer that it awaits, until its disk is free.
+ * Buffers records that a leader has pushed to a follower, until the follower's disk is free. For internal topics, the leader sends each append without waiting for the next fetch, as an additional response to an earlier fetch. This lowers commit latency.
  *
- * <p>Invariant: it takes them only while the log ends with a record of the leader's epoch, and has
- * only grown since the fetch that they answer. The log is then a prefix of the leader's, which only
- * grows in its epoch. So any batch that begins at its end continues it, however late it comes.
+ * <p>Invariant: pushed records are accepted only if the follower's log ends in the leader's epoch and has not been truncated since that fetch. The log is then a prefix of the leader's, so any batch that starts at its end offset is the correct continuation, however late it arrives.
  */
 final class PushedRecordBuffer {
   private static final long NO_FETCH = Long.MAX_VALUE;
@@ -25,7 +23,7 @@ final class PushedRecordBuffer {
   private long bytes;
 
   /** The last answer with any of these batches. */
-  private FetchResponse head;
+  private FetchResponse lastResponse;
 
   private long firstFetchId = NO_FETCH;
   private long seenEnd;
@@ -75,7 +73,7 @@ final class PushedRecordBuffer {
 
   void keep(FetchResponse response, List<RecordBatch> received) {
     if (!received.isEmpty() && (bytes == 0 || bytes + response.sizeInBytes() <= maxBytes)) {
-      head = response;
+      lastResponse = response;
       batches.addAll(received);
       bytes += response.sizeInBytes();
     }
@@ -94,7 +92,7 @@ final class PushedRecordBuffer {
         expected = batch.nextOffset();
       }
     }
-    FetchResponse joined = next.isEmpty() ? null : head.withRecords(RecordBatches.join(next));
+    FetchResponse joined = next.isEmpty() ? null : lastResponse.withRecords(RecordBatches.join(next));
     clear();
     return joined;
   }
@@ -102,7 +100,7 @@ final class PushedRecordBuffer {
   private void clear() {
     batches.clear();
     bytes = 0;
-    head = null;
+    lastResponse = null;
   }
 
   /** Returns whether records that the leader has sent were lost or dropped. */

@@ -5,7 +5,9 @@ import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.replication.throttle.TokenBucket;
 import java.util.Map;
 
-/** Decides who may fetch from a leader, how fast, and at which replica. */
+/**
+ * Decides who may fetch from a leader, which followers are throttled, and whether a consumer is redirected to a closer replica. These rules differ between partitions and the controller quorum, which otherwise share {@code LeaderCore}.
+ */
 public interface FetchPolicy {
   /**
    * Returns NONE if this follower may fetch here, or the error for its answer. In that case the

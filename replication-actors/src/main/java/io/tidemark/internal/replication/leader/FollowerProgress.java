@@ -6,7 +6,7 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import java.util.UUID;
 
 /**
- * A leader's information about one follower in the current epoch.
+ * What a leader has learned from one follower's fetches in the current epoch: how far the follower's log reaches, and when it last fetched and was last caught up. The leader computes the high watermark from these offsets, and detects lagging followers from these times.
  *
  * <p>Invariant: {@link #endOffset()} is an offset that was on the follower's disk when it sent its
  * last valid fetch of this epoch, or {@link #UNKNOWN}.

@@ -25,20 +25,17 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Leads one epoch of a replicated log, for a partition or the quorum. It answers fetches, treats
- * them as the followers' acknowledgements, and advances the high watermark by its {@link
- * CommitRule}.
+ * The leader's side of log replication during one leader epoch, for a partition or for the controller quorum's metadata log. It serves fetches, tells followers where their logs diverge, and treats each valid fetch as an acknowledgement of the records on that follower's disk. A {@link CommitRule} turns these acknowledgements into the high watermark.
  *
- * <p>Invariants: the high watermark never decreases; only records that are durable here count; no
- * request is answered before the epoch's own entry is durable. Followers already get the append in
- * flight, so that their disks and the leader's write in parallel. If that append fails here, the
- * epoch ends.
+ * <p>Followers receive an append while the leader is still writing it, so that all disks work in parallel. If that write fails, the leader must give up the epoch, because it could otherwise write different records at the same offsets.
+ *
+ * <p>Invariants: the high watermark never decreases, and never exceeds what is durable on the leader. No request succeeds before the start of the epoch is durably recorded in the log.
  */
 public final class LeaderCore {
   private final int self;
   private final int epoch;
   private final LogWriter writer;
-  private final CommitRule rule;
+  private final CommitRule commitRule;
   private final FetchPolicy policy;
   private final long epochStart;
   private final Map<Integer, FollowerProgress> followers = new HashMap<>();
@@ -46,7 +43,7 @@ public final class LeaderCore {
   private long highWatermark;
   private boolean started;
   private FetchResponse.Archived archived = FetchResponse.Archived.NONE;
-  private boolean held;
+  private boolean highWatermarkPaused;
 
   /**
    * @param highWatermark the last known one; this epoch decides about later records
@@ -54,7 +51,7 @@ public final class LeaderCore {
   public LeaderCore(
       CurrentLeader leader,
       LogWriter writer,
-      CommitRule rule,
+      CommitRule commitRule,
       FetchPolicy policy,
       long highWatermark) {
     LogState log = writer.log();
@@ -62,7 +59,7 @@ public final class LeaderCore {
     this.epoch = leader.leaderEpoch();
     this.policy = policy;
     this.writer = writer;
-    this.rule = rule;
+    this.commitRule = commitRule;
     this.epochStart = log.endOffset();
     this.highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
   }
@@ -133,7 +130,7 @@ public final class LeaderCore {
       return false;
     }
     if (request.isFromReplica()) {
-      endOlder(request.replicaId(), step);
+      answerSupersededFetch(request.replicaId(), step);
     }
     OffsetsForLeaderEpoch end = null;
     if (request.lastFetchedEpoch() < 0 && lacksHistory(request, log)) {
@@ -152,7 +149,7 @@ public final class LeaderCore {
       return false;
     }
     if (end != null && endsBefore(request)) {
-      FetchResponse diverged = head().divergingAt(end.epoch(), end.endOffset());
+      FetchResponse diverged = emptyResponse().divergingAt(end.epoch(), end.endOffset());
       step.answer(token, diverged);
       return false;
     }
@@ -230,7 +227,7 @@ public final class LeaderCore {
   private boolean sendToPreferredReadReplica(long token, FetchRequest request, ReplicaStep step) {
     int preferred = policy.preferredReadReplica(request, followers);
     if (preferred >= 0) {
-      step.answer(token, head().preferring(preferred));
+      step.answer(token, emptyResponse().preferring(preferred));
     }
     return preferred >= 0;
   }
@@ -248,10 +245,10 @@ public final class LeaderCore {
    * Answers the follower's older fetch, so that no request stays unanswered. If the follower still
    * waits for that one, it asks again.
    */
-  private void endOlder(int follower, ReplicaStep step) {
+  private void answerSupersededFetch(int follower, ReplicaStep step) {
     DelayedFetch older = delayed.takeOlder(follower);
     if (older != null) {
-      step.answer(older.token(), head().with(archived()));
+      step.answer(older.token(), emptyResponse().with(archived()));
     }
   }
 
@@ -263,8 +260,8 @@ public final class LeaderCore {
     long durable = writer.log().endOffset();
     // A majority of followers may already have records on disk that this leader is still
     // writing.
-    long committed = Math.min(durable, rule.committed(durable, followers, step.now()));
-    if (committed > highWatermark && !held) {
+    long committed = Math.min(durable, commitRule.committed(durable, followers, step.now()));
+    if (committed > highWatermark && !highWatermarkPaused) {
       highWatermark = committed;
     }
     answerDelayed(step);
@@ -272,7 +269,7 @@ public final class LeaderCore {
 
   /** While it is held, {@link #advance} does not raise the high watermark. */
   public void holdHighWatermark(boolean holds) {
-    held = holds;
+    highWatermarkPaused = holds;
   }
 
   /** Returns whether a fetch of that follower waits here. */
@@ -284,7 +281,7 @@ public final class LeaderCore {
   public void sendLogStart(ReplicaStep step) {
     long start = writer.log().startOffset();
     for (DelayedFetch fetch :
-        delayed.take(p -> p.request().isFromReplica() && p.request().logStartOffset() < start)) {
+        delayed.take(candidate -> candidate.request().isFromReplica() && candidate.request().logStartOffset() < start)) {
       answer(fetch, step);
     }
   }
@@ -292,7 +289,7 @@ public final class LeaderCore {
   /** Answers waiting fetches that have data or news, or whose time is up. */
   public void answerDelayed(ReplicaStep step) {
     for (DelayedFetch fetch :
-        delayed.take(p -> isReady(p, step.now()) || p.deadlineNanos() - step.now() <= 0)) {
+        delayed.take(candidate -> isReady(candidate, step.now()) || candidate.deadlineNanos() - step.now() <= 0)) {
       answer(fetch, step);
     }
     pushAppend(step);
@@ -309,7 +306,7 @@ public final class LeaderCore {
         (id, follower) -> {
           if (follower.pushes.takes(from, bytes) && policy.pushesTo(id) && !waitsForBytes(id)) {
             follower.pushes.pushed(writer.withInFlight().endOffset(), bytes, step.now());
-            push(id, head().withRecords(writer.inFlight(from, bytes)), step);
+            push(id, emptyResponse().withRecords(writer.inFlight(from, bytes)), step);
           }
         });
   }
@@ -319,19 +316,23 @@ public final class LeaderCore {
     return waiting != null && !isPushed(waiting.request());
   }
 
-  /** A read waits at a follower, so the high watermark does not wait for its interval. */
+  /**
+ * Sends the high watermark at once to the followers that accept pushes, because a query may be waiting for it there.
+ */
   public void pushHighWatermark(ReplicaStep step) {
     followers.forEach(
         (id, follower) -> {
           if (follower.pushes.isOpen()
               && follower.pushes.highWatermark() < highWatermark
               && policy.pushesTo(id)) {
-            push(id, head(), step);
+            push(id, emptyResponse(), step);
           }
         });
   }
 
-  /** A waiting fetch carries the push, which saves its own answer. */
+  /**
+ * Pushes a response to a follower. If one of its fetches is waiting, this answers that fetch, which saves a message.
+ */
   private void push(int id, FetchResponse response, ReplicaStep step) {
     FollowerProgress follower = followers.get(id);
     follower.pushes.highWatermarkSent(highWatermark);
@@ -432,14 +433,15 @@ public final class LeaderCore {
       fail(fetch.token(), ErrorCode.OFFSET_OUT_OF_RANGE, step);
       return;
     }
-    FetchResponse head = head();
+    FetchResponse head = emptyResponse();
     if (request.isFromReplica()) {
       followers.get(request.replicaId()).answered(step.now());
       followers.get(request.replicaId()).archived = archived();
       followers.get(request.replicaId()).pushes.highWatermarkSent(highWatermark);
       head = head.with(archived());
       if (writer.log().hasRemotePart() && request.fetchOffset() < writer.log().localStartOffset()) {
-        // The follower takes the remote part as it is.
+        // These records are in the object store. The follower refers to them there instead of
+        // copying them.
         step.answer(fetch.token(), head);
         return;
       }
@@ -486,7 +488,7 @@ public final class LeaderCore {
    */
   public void end(ErrorCode error, ReplicaStep step) {
     FetchResponse over = FetchResponse.failed(error, PartitionState.NO_LEADER, epoch);
-    for (DelayedFetch fetch : delayed.take(p -> true)) {
+    for (DelayedFetch fetch : delayed.take(candidate -> true)) {
       step.answer(fetch.token(), over);
     }
   }
@@ -579,7 +581,7 @@ public final class LeaderCore {
     return next;
   }
 
-  private FetchResponse head() {
+  private FetchResponse emptyResponse() {
     return FetchResponse.of(writer.log(), highWatermark, currentLeader());
   }
 

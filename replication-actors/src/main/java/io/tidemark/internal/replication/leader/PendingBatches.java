@@ -8,9 +8,7 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Batches that wait for the disk, in order. All batches that arrive during a write become one
- * event. They get their offsets while they are copied into it, so their senders' bytes never
- * change. Only a received batch that is an event by itself needs no copy.
+ * Collects the record batches that reach a leader while its disk is busy, and combines them into one log write of up to 1 MiB (group commit). Offsets and the leader epoch are stamped on a copy, because a sender in the same process may still use its buffer. The copy is skipped for a batch that came from the network and is written alone.
  */
 public final class PendingBatches {
   /**

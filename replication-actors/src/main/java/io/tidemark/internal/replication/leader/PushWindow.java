@@ -6,10 +6,9 @@ import java.util.Deque;
 import java.util.function.LongConsumer;
 
 /**
- * The records that a leader has pushed to one follower: sent before a fetch asked for them.
+ * Tracks the records that a leader has pushed to one follower, that is, sent without waiting for a fetch in order to lower commit latency. It limits the unacknowledged bytes, and recognizes fetches for records that are already in transit, so that they are not sent twice.
  *
- * <p>Invariant: it decides only what is sent. Only fetches acknowledge records, so a lost push
- * costs time, and never a record.
+ * <p>Invariant: only fetches acknowledge records, so a lost push causes a delay but no data loss.
  */
 final class PushWindow {
   /** A fetch of pushed records waits this long for the next fetch. Then they count as lost. */

@@ -5,9 +5,7 @@ import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.PauseAwareTimer;
 
 /**
- * Finds out that a leader's own disk holds up the commits. Followers get each append while the
- * leader still writes it, so the leader can compare their disks with its own. If all disks are
- * slow, none of them lags.
+ * Detects that a leader's own disk is delaying commits, so that leadership can move to a healthier node. Followers write each append in parallel with the leader, so the leader can compare its write time with theirs. If all disks are equally slow, nothing is reported, because a failover would not help.
  */
 public final class SlowLeaderDiskDetector {
   private static final long NEVER = -1;

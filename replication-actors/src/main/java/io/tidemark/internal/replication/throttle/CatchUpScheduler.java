@@ -13,7 +13,7 @@ import java.util.Map;
  * stops asking loses its turn or its place after {@link #LEASE_NANOS}.
  *
  * <p>All replicas of a node share one object. Callers pass the time of a common monotonic clock.
- * Not thread-safe: for actors, {@code replica.actor.SharedThrottle} adds the lock.
+ * Not thread-safe: for actors, {@code replica.actor.ThreadSafeThrottle} adds the lock.
  */
 public class CatchUpScheduler {
   static final long TURN_NANOS = 5_000_000_000L;
@@ -24,7 +24,9 @@ public class CatchUpScheduler {
   private static final long PAUSE_NANOS = 20_000_000;
   private static final long LONG_PAUSE_NANOS = 1_000_000_000;
 
-  /** Behind the first thousand, so that a long line does not ask thousands of times a second. */
+  /**
+ * The polling delay per queue position. It takes effect beyond position 1,000, and keeps a long queue from polling too often.
+ */
   private static final long PAUSE_FOR_A_PLACE_NANOS = 1_000_000;
 
   /** The start of a turn, and the last time that its holder renewed it. */

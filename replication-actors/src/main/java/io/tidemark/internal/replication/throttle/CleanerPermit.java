@@ -3,11 +3,10 @@ package io.tidemark.internal.replication.throttle;
 import io.tidemark.internal.log.compaction.CleanerSizes;
 
 /**
- * Lets a node run one cleaning pass at a time, which bounds their memory and their use of the disk.
- * Replicas get the turn in the order of their requests.
+ * Lets only one replica of a node compact its log at a time, which bounds the memory and disk bandwidth that compaction uses. Replicas get the permit in the order in which they asked.
  *
  * <p>All replicas of a node share one object. Not thread-safe: for actors, {@code
- * replica.actor.SharedThrottle} adds the lock.
+ * replica.actor.ThreadSafeThrottle} adds the lock.
  */
 public class CleanerPermit {
   private static final long PAUSE_NANOS = 20_000_000;
@@ -16,7 +15,7 @@ public class CleanerPermit {
   private final CleanerSizes sizes;
 
   /** The first one has the turn. */
-  private final ReplicaWaitQueue line = new ReplicaWaitQueue();
+  private final ReplicaWaitQueue queue = new ReplicaWaitQueue();
 
   public CleanerPermit(CleanerSizes sizes) {
     this.sizes = sizes;
@@ -34,10 +33,10 @@ public class CleanerPermit {
    */
   public long await(Object who) {
     // A place here never expires, so the time does not matter.
-    return Math.min(PAUSE_MAX_NANOS, PAUSE_NANOS * line.ask(who, 0));
+    return Math.min(PAUSE_MAX_NANOS, PAUSE_NANOS * queue.ask(who, 0));
   }
 
   public void leave(Object who) {
-    line.leave(who);
+    queue.leave(who);
   }
 }

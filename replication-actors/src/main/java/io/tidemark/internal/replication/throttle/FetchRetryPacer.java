@@ -4,12 +4,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Spaces the retries of a node's followers, for each leader's node. A few followers retry as soon
- * as they want to. Thousands take turns, so the pause of each grows with their number. Otherwise a
- * slow leader would get more requests the slower it is.
+ * Spaces out the fetch retries that a node's followers send to each other broker, to one per millisecond. A few followers are hardly delayed, but thousands of them cannot flood a broker that is already slow to respond.
  *
  * <p>All replicas of a node share one object. Callers pass the time of a common monotonic clock.
- * Not thread-safe: for actors, {@code replica.actor.SharedThrottle} adds the lock.
+ * Not thread-safe: for actors, {@code replica.actor.ThreadSafeThrottle} adds the lock.
  */
 public class FetchRetryPacer {
   static final long SPACING_NANOS = 1_000_000;

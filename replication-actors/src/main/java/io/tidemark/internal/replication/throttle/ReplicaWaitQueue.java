@@ -5,8 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The replicas that wait for a turn, in the order of their first requests. They ask again and
- * again, so the cost of a request must not depend on the length of the line.
+ * A first-come, first-served queue of a node's replicas that wait for permission to catch up, restore or compact. Thousands of replicas may poll for their position, so only the first 64 positions are counted exactly and the rest are estimated, which keeps the cost of a poll constant.
  */
 final class ReplicaWaitQueue {
   /** So many places are counted. The others are estimated. */
@@ -21,7 +20,7 @@ final class ReplicaWaitQueue {
     }
   }
 
-  private final Map<Object, Waiting> line = new LinkedHashMap<>();
+  private final Map<Object, Waiting> queue = new LinkedHashMap<>();
   private long nextTicket;
 
   /**
@@ -30,20 +29,20 @@ final class ReplicaWaitQueue {
    * @return how many are ahead. From {@link #COUNTED_PLACES} on, this may include some that left
    */
   int ask(Object who, long now) {
-    Waiting own = line.computeIfAbsent(who, it -> new Waiting(nextTicket++));
+    Waiting own = queue.computeIfAbsent(who, it -> new Waiting(nextTicket++));
     own.askedAt = now;
-    Iterator<Waiting> ahead = line.values().iterator();
+    Iterator<Waiting> ahead = queue.values().iterator();
     Waiting other = ahead.next();
     int place = 0;
     for (; other != own && place < COUNTED_PLACES; place++) {
       other = ahead.next();
     }
-    return (int) Math.min(line.size() - 1, place + own.ticket - other.ticket);
+    return (int) Math.min(queue.size() - 1, place + own.ticket - other.ticket);
   }
 
   /** Removes those at the counted places that have not asked since that time. */
   void dropSilent(long since) {
-    Iterator<Waiting> all = line.values().iterator();
+    Iterator<Waiting> all = queue.values().iterator();
     for (int kept = 0; all.hasNext() && kept < COUNTED_PLACES; ) {
       if (all.next().askedAt - since < 0) {
         all.remove();
@@ -54,10 +53,10 @@ final class ReplicaWaitQueue {
   }
 
   void leave(Object who) {
-    line.remove(who);
+    queue.remove(who);
   }
 
   boolean isEmpty() {
-    return line.isEmpty();
+    return queue.isEmpty();
   }
 }

@@ -66,7 +66,7 @@ public record ReplicationThrottle(
   private static final int PROCESSORS_FOR_A_TURN = 2;
 
   /**
-   * A throttle for one thread. Actors use {@code replica.actor.SharedThrottle}.
+   * A throttle for one thread. Actors use {@code replica.actor.ThreadSafeThrottle}.
    *
    * @param bytesPerSecond limit in each direction; 0 for none
    * @param processors number of the node's processors

@@ -6,7 +6,7 @@ package io.tidemark.internal.replication.throttle;
  * again.
  *
  * <p>All replicas of a node share one object. Callers pass the time of a common monotonic clock.
- * Not thread-safe: for actors, {@code replica.actor.SharedThrottle} adds the lock.
+ * Not thread-safe: for actors, {@code replica.actor.ThreadSafeThrottle} adds the lock.
  */
 public class TokenBucket {
   private static final double NANOS_PER_SECOND = 1e9;
