@@ -31,9 +31,12 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Makes the decisions of a node's broker, which manages the node's partition replicas. It registers with the controller, sends heartbeats, starts and removes replicas as the cluster metadata changes, reacts to log and disk failures, and forwards requests to the controller.
+ * Makes the decisions of a node's broker, which manages the node's partition replicas. It registers
+ * with the controller, sends heartbeats, starts and removes replicas as the cluster metadata
+ * changes, reacts to log and disk failures, and forwards requests to the controller.
  *
- * <p>It turns each {@link BrokerInput} into a list of effects and has no clock, randomness or I/O of its own, so the same code runs in {@code BrokerActor} and in the simulator.
+ * <p>It turns each {@link BrokerInput} into a list of effects and has no clock, randomness or I/O
+ * of its own, so the same code runs in {@code BrokerActor} and in the simulator.
  */
 public class BrokerCore {
   public static final long TICK_NANOS = BrokerTickSchedule.BUSY_NANOS;
@@ -180,8 +183,9 @@ public class BrokerCore {
   }
 
   /**
- * Forwards a request, unless it is too new for the cluster's feature level. A controller of an older release would never answer it.
- */
+   * Forwards a request, unless it is too new for the cluster's feature level. A controller of an
+   * older release would never answer it.
+   */
   private void requested(BrokerInput.Requested asked, long now, List<BrokerEffect> out) {
     int needed = RequiredFeatureLevel.of(asked.request());
     FeaturesImage versions = image.versions();
@@ -330,7 +334,8 @@ public class BrokerCore {
   }
 
   private void reportDead(int broker, UUID incarnation, long now, List<BrokerEffect> out) {
-    forwarder.ask(ControllerRequestForwarder.NO_TOKEN, new BrokerDied(broker, incarnation), now, out);
+    forwarder.ask(
+        ControllerRequestForwarder.NO_TOKEN, new BrokerDied(broker, incarnation), now, out);
   }
 
   private void replicaFailed(
@@ -405,7 +410,8 @@ public class BrokerCore {
     notifyReplicas(now, out);
   }
 
-  private void repairProgressed(BrokerInput.RepairProgressed step, long now, List<BrokerEffect> out) {
+  private void repairProgressed(
+      BrokerInput.RepairProgressed step, long now, List<BrokerEffect> out) {
     PartitionId partition = step.partition();
     if (repairs.mended(step, image, now, out)) {
       logFailures.changed();
@@ -440,7 +446,8 @@ public class BrokerCore {
   /** Compares the replicas with the metadata, so that lost or outdated reports are repeated. */
   private void reportReplicas(long now, List<BrokerEffect> out) {
     if (reporting.isDue(now) && forwarder.isReachable() && lifecycle.brokerEpoch() >= 0) {
-      logFailures.unreported(image, lifecycle.brokerEpoch(), repairs, disk)
+      logFailures
+          .unreported(image, lifecycle.brokerEpoch(), repairs, disk)
           .map(ControllerRequest.class::cast)
           .or(() -> disk.handOver(image, lifecycle.brokerEpoch()))
           .ifPresent(
@@ -483,7 +490,9 @@ public class BrokerCore {
     if (image.isDeleted(partition)) {
       return "its topic was deleted";
     }
-    return views.isErasing(partition) ? "its log is being deleted" : logFailures.failureOf(partition);
+    return views.isErasing(partition)
+        ? "its log is being deleted"
+        : logFailures.failureOf(partition);
   }
 
   /** Returns whether this broker's log of the partition is damaged, and not repaired yet. */

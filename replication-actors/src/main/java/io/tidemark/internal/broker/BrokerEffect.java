@@ -10,7 +10,8 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.replica.model.PartitionView;
 
 /**
- * An action, such as contacting the controller or deleting a log, that {@code BrokerCore} returns to its actor because it performs no I/O itself. Effects must be executed in order.
+ * An action, such as contacting the controller or deleting a log, that {@code BrokerCore} returns
+ * to its actor because it performs no I/O itself. Effects must be executed in order.
  */
 public sealed interface BrokerEffect {
   /** An action on the files of a replica, or for their repair. */
@@ -37,8 +38,8 @@ public sealed interface BrokerEffect {
   record Stop(PartitionId partition) implements BrokerEffect {}
 
   /**
-   * Moves a replica's log to a quarantine folder, so that the replica starts with an empty one. If it
-   * is running, stop it first. This effect is repeated until {@code BrokerInput.LogQuarantined}
+   * Moves a replica's log to a quarantine folder, so that the replica starts with an empty one. If
+   * it is running, stop it first. This effect is repeated until {@code BrokerInput.LogQuarantined}
    * confirms it.
    */
   record QuarantineLog(PartitionId partition) implements LogFileEffect {}

@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * An event to which a broker's decision logic, {@code BrokerCore}, reacts. Clock readings and the results of disk operations also arrive as inputs, which keeps that logic deterministic.
+ * An event to which a broker's decision logic, {@code BrokerCore}, reacts. Clock readings and the
+ * results of disk operations also arrive as inputs, which keeps that logic deterministic.
  */
 public sealed interface BrokerInput {
 

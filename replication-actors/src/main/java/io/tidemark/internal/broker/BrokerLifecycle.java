@@ -17,9 +17,13 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Registers a broker with the controller, sends its heartbeats, and negotiates its controlled shutdown (KIP-631). If the controller no longer accepts the broker's epoch, it registers again with a new incarnation ID.
+ * Registers a broker with the controller, sends its heartbeats, and negotiates its controlled
+ * shutdown (KIP-631). If the controller no longer accepts the broker's epoch, it registers again
+ * with a new incarnation ID.
  *
- * <p>Invariant: at most one request is outstanding. A response to any retry of that request is valid, because the controller gives each incarnation only one broker epoch, and a heartbeat grants no lease that could have expired.
+ * <p>Invariant: at most one request is outstanding. A response to any retry of that request is
+ * valid, because the controller gives each incarnation only one broker epoch, and a heartbeat
+ * grants no lease that could have expired.
  */
 final class BrokerLifecycle {
   static final long HEARTBEAT_NANOS = 400_000_000;

@@ -15,7 +15,9 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Answers clients' requests for topics, partition leaders and broker addresses from this broker's copy of the cluster metadata. After a restart, that copy may be stale, so clients get BROKER_NOT_AVAILABLE until it contains this process's own registration.
+ * Answers clients' requests for topics, partition leaders and broker addresses from this broker's
+ * copy of the cluster metadata. After a restart, that copy may be stale, so clients get
+ * BROKER_NOT_AVAILABLE until it contains this process's own registration.
  */
 final class BrokerMetadataCache {
   private MetadataImage image = MetadataImage.EMPTY;

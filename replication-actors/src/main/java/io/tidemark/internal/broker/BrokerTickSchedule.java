@@ -5,7 +5,9 @@ import io.tidemark.internal.protocol.controller.ControllerResponse.HeartbeatAnsw
 import java.util.List;
 
 /**
- * Chooses the interval of the broker's periodic timer, so that an idle node uses little CPU time. The timer normally fires every 50 ms. After three seconds with no activity except heartbeats, it fires only for each heartbeat and once in between.
+ * Chooses the interval of the broker's periodic timer, so that an idle node uses little CPU time.
+ * The timer normally fires every 50 ms. After three seconds with no activity except heartbeats, it
+ * fires only for each heartbeat and once in between.
  */
 final class BrokerTickSchedule {
   static final long BUSY_NANOS = 50_000_000;
@@ -35,8 +37,8 @@ final class BrokerTickSchedule {
         || input instanceof BrokerInput.ClockRead
         || input instanceof BrokerInput.StandbysLoaded
         || (input instanceof BrokerInput.DiskChecked disk && disk.busyNanos() == 0)
-        || (input instanceof BrokerInput.ControllerAnswered it
-            && it.response() instanceof HeartbeatAnswered);
+        || (input instanceof BrokerInput.ControllerAnswered answered
+            && answered.response() instanceof HeartbeatAnswered);
   }
 
   long nanosToNext(long heartbeatAt, long now) {

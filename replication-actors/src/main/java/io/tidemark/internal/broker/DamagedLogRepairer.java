@@ -18,9 +18,15 @@ import java.util.function.Predicate;
 /**
  * Decides how a broker repairs partition logs whose files are corrupt or have lost records.
  *
- * <p>It first tries to fetch only the lost batches from other replicas ({@link LogRepairAttempts}). If that is impossible, it replaces the whole log. The controller removes the replica from the in-sync replicas (ISR) and the eligible leader replicas (ELR), the log is moved to a quarantine folder, and the replica copies its leader's log from the start.
+ * <p>It first tries to fetch only the lost batches from other replicas ({@link LogRepairAttempts}).
+ * If that is impossible, it replaces the whole log. The controller removes the replica from the
+ * in-sync replicas (ISR) and the eligible leader replicas (ELR), the log is moved to a quarantine
+ * folder, and the replica copies its leader's log from the start.
  *
- * <p>Invariants: a log is quarantined only while another replica leads or a backup is being restored, and this replica is in neither ISR nor ELR. The last replica with a partition's records therefore keeps them. While the replica stays on this broker, a quarantined record is deleted only when the new log has it.
+ * <p>Invariants: a log is quarantined only while another replica leads or a backup is being
+ * restored, and this replica is in neither ISR nor ELR. The last replica with a partition's records
+ * therefore keeps them. While the replica stays on this broker, a quarantined record is deleted
+ * only when the new log has it.
  */
 final class DamagedLogRepairer {
   /** Interval for retries, because the replica may have to stop first, and the disk may fail. */
@@ -108,8 +114,9 @@ final class DamagedLogRepairer {
   }
 
   /**
- * Returns whether the replica should go offline, so that intact replicas lead and serve consumers.
- */
+   * Returns whether the replica should go offline, so that intact replicas lead and serve
+   * consumers.
+   */
   boolean stepsAside(PartitionId partition) {
     return is(partition, it -> !it.tolerated);
   }
@@ -127,7 +134,10 @@ final class DamagedLogRepairer {
   boolean holdsBack(PartitionId partition) {
     return is(
         partition,
-        it -> it.begun || it.attempts.stopsReplica() || it.stopped && it.attempts.isRunning());
+        repair ->
+            repair.begun
+                || repair.attempts.stopsReplica()
+                || repair.stopped && repair.attempts.isRunning());
   }
 
   /** Returns whether the replica must stop, so that its log can be repaired. */
@@ -194,8 +204,9 @@ final class DamagedLogRepairer {
   }
 
   /**
- * Being the leader and the only in-sync replica also counts, because this broker may have missed the unclean election's recovery phase.
- */
+   * Being the leader and the only in-sync replica also counts, because this broker may have missed
+   * the unclean election's recovery phase.
+   */
   private boolean mayBeElectedUncleanly(PartitionState state) {
     return state.recovering() || state.leader() == self && state.isr().size() == 1;
   }

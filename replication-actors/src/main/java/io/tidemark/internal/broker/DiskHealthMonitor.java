@@ -10,9 +10,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Detects that a broker's disk is hanging, slow or full, and asks the controller to move the broker's partition leaderships elsewhere. The controller would not notice by itself, because heartbeats continue. Followers need no such rule, because their leaders remove them from the ISR.
+ * Detects that a broker's disk is hanging, slow or full, and asks the controller to move the
+ * broker's partition leaderships elsewhere. The controller would not notice by itself, because
+ * heartbeats continue. Followers need no such rule, because their leaders remove them from the ISR.
  *
- * <p>A hanging disk commits nothing, so the broker keeps a leadership only as the last in-sync replica. A slow or full disk still does some work, so its replicas also stay where the minimum ISR size requires them.
+ * <p>A hanging disk commits nothing, so the broker keeps a leadership only as the last in-sync
+ * replica. A slow or full disk still does some work, so its replicas also stay where the minimum
+ * ISR size requires them.
  */
 final class DiskHealthMonitor {
   /** So much new space on a full disk is a reason to retry the logs that have failed. */
@@ -49,9 +53,9 @@ final class DiskHealthMonitor {
   }
 
   /**
-   * A leader's writes also wait in mailboxes and for a processor. So its report counts only if the
-   * disk itself has taken long. A slow disk is tried again after a while. It leads only after it
-   * has kept up as a follower.
+   * Handles a leader's report that its writes are slow. Writes also wait in mailboxes and for CPU
+   * time, so the report counts only if a disk operation was recently slow too. The verdict expires
+   * after a while, and the replicas must then keep up as followers before they lead again.
    */
   void isSlow(long now) {
     if (now < suspectUntil) {

@@ -190,8 +190,9 @@ final class LogFailureTracker {
   }
 
   /**
- * The replicas whose status may need reporting: those that have failed, are damaged, or are offline in the metadata.
- */
+   * The replicas whose status may need reporting: those that have failed, are damaged, or are
+   * offline in the metadata.
+   */
   private List<PartitionId> suspects(MetadataImage image, DamagedLogRepairer repairs) {
     return Stream.of(failed.keySet(), repairs.damaged(), reportedOffline.all())
         .flatMap(Set::stream)
@@ -201,8 +202,10 @@ final class LogFailureTracker {
   }
 
   /**
- * Returns whether a damaged but running replica may go offline. A follower stays if the ISR would otherwise fall below its minimum and block writes. A leader always leaves, because its consumers cannot read past the damage.
- */
+   * Returns whether a damaged but running replica may go offline. A follower stays if the ISR would
+   * otherwise fall below its minimum and block writes. A leader always leaves, because its
+   * consumers cannot read past the damage.
+   */
   private boolean mayLeave(MetadataImage image, PartitionId partition) {
     PartitionState state = image.partition(partition);
     return state.leader() == self

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Drives the repair of one corrupt partition log with batches from other replicas. An attempt scans the local log for lost offset ranges, and requests each range from one replica after another, whether in sync or not. A range that no replica supplies is skipped, and a further attempt follows after a backoff. The I/O is returned as effects to the broker's actor.
+ * Drives the repair of one corrupt partition log with batches from other replicas. An attempt scans
+ * the local log for lost offset ranges, and requests each range from one replica after another,
+ * whether in sync or not. A range that no replica supplies is skipped, and a further attempt
+ * follows after a backoff. The I/O is returned as effects to the broker's actor.
  */
 final class LogRepairAttempts {
   /** How long an answer may take, plus the pause before the attempt: a slow disk needs longer. */
@@ -95,8 +98,9 @@ final class LogRepairAttempts {
   }
 
   /**
- * Resets the backoff when another replica has restarted or changed its status, because it may now have the missing records.
- */
+   * Resets the backoff when another replica has restarted or changed its status, because it may now
+   * have the missing records.
+   */
   void notePeers(MetadataImage image, long now) {
     PartitionState state = image.partition(partition);
     List<Peer> before = peers;

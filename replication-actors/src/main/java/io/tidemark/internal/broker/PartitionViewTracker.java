@@ -25,9 +25,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Works out what a change of the cluster metadata means for a broker's replicas. Each affected replica is sent a {@link PartitionView}, which holds its leader, ISR and topic settings, until it confirms receipt. Replicas that are no longer assigned to the broker are listed for removal.
+ * Works out what a change of the cluster metadata means for a broker's replicas. Each affected
+ * replica is sent a {@link PartitionView}, which holds its leader, ISR and topic settings, until it
+ * confirms receipt. Replicas that are no longer assigned to the broker are listed for removal.
  *
- * <p>A broker can have thousands of replicas, so only changed partitions are examined, unless a broker's registration or the state of a restore has changed.
+ * <p>A broker can have thousands of replicas, so only changed partitions are examined, unless a
+ * broker's registration or the state of a restore has changed.
  */
 final class PartitionViewTracker {
   /** Unconfirmed metadata is sent again after this time. */

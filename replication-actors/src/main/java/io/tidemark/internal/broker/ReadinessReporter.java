@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Produces the log lines that tell an operator when this node is ready, which means that it is registered, is not fenced, and has all its online replicas in sync. Afterwards, it reports when this node is fenced and when other nodes stop or return.
+ * Produces the log lines that tell an operator when this node is ready, which means that it is
+ * registered, is not fenced, and has all its online replicas in sync. Afterwards, it reports when
+ * this node is fenced and when other nodes stop or return.
  */
 final class ReadinessReporter {
   /** Collects changes for this time, so that nodes that start together are reported together. */
@@ -39,7 +41,10 @@ final class ReadinessReporter {
     this.voters = voters;
     this.behind =
         new MatchingPartitions(
-            it -> it.replicas().contains(self) && !isInSync(it) && !it.offline().contains(self));
+            state ->
+                state.replicas().contains(self)
+                    && !isInSync(state)
+                    && !state.offline().contains(self));
   }
 
   void changed(MetadataChange change) {

@@ -24,9 +24,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Makes an in-memory state, such as a set of consumer groups, durable in one partition of an internal topic. An instance runs on the partition's leader for at most one leader epoch. The state and its rules are in a {@link CoordinatorShard}, and all I/O is returned as effects.
+ * Makes an in-memory state, such as a set of consumer groups, durable in one partition of an
+ * internal topic. An instance runs on the partition's leader for at most one leader epoch. The
+ * state and its rules are in a {@link CoordinatorShard}, and all I/O is returned as effects.
  *
- * <p>A new leader does not know which of its predecessors' records are committed. It therefore writes a record of its own first. Once that record is committed, so are all earlier ones, and the coordinator replays them before it accepts requests. If the outcome of a later write is unknown, the coordinator stops, and its successor learns the outcome by replaying the log.
+ * <p>A new leader does not know which of its predecessors' records are committed. It therefore
+ * writes a record of its own first. Once that record is committed, so are all earlier ones, and the
+ * coordinator replays them before it accepts requests. If the outcome of a later write is unknown,
+ * the coordinator stops, and its successor learns the outcome by replaying the log.
  *
  * <p>Invariant: a response is sent only after all state changes that it reflects are committed.
  *
@@ -170,9 +175,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     return List.of(new Append<>(inFlight.peek().records()));
   }
 
-  /**
- * Charges the shard's heap usage to this account, which is closed when the coordinator stops.
- */
+  /** Charges the shard's heap usage to this account, which is closed when the coordinator stops. */
   public void countIn(MemoryAccount account) {
     memory = account;
   }
@@ -255,8 +258,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
               "the coordinator is still reading its log; try again"));
     } else if (unanswered.size() >= settings.maxPendingReplies()) {
       String reason = "%s requests are already waiting for the coordinator's log; try again later";
-      reply(
-          token, shard.refused(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(unanswered.size())));
+      reply(token, shard.refused(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(unanswered.size())));
     } else {
       unanswered.add(token);
       decide(
@@ -287,8 +289,10 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   }
 
   /**
- * Encodes the records of an append, and test-loads them into an empty shard. A record that cannot be loaded thus fails now, instead of preventing all later coordinators from starting. The shard is empty because, after a deletion, the log may begin at any record.
- */
+   * Encodes the records of an append, and test-loads them into an empty shard. A record that cannot
+   * be loaded thus fails now, instead of preventing all later coordinators from starting. The shard
+   * is empty because, after a deletion, the log may begin at any record.
+   */
   Deque<byte[]> encode(List<R> records, Function<R, byte[]> encoder, Function<byte[], R> decoder) {
     CoordinatorShard<Q, A, R> trial = shardFactory.apply(new DryRunCoordinatorLog<>());
     Deque<byte[]> encoded = new ArrayDeque<>();

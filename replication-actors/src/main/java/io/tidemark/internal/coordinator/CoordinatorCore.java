@@ -8,9 +8,12 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The deterministic logic that a {@code CoordinatorRuntimeActor} runs. The actor passes in requests, responses, cluster metadata and the time, and executes the returned effects.
+ * The deterministic logic that a {@code CoordinatorRuntimeActor} runs. The actor passes in
+ * requests, responses, cluster metadata and the time, and executes the returned effects.
  *
- * <p>This interface lets one actor class serve both {@code CoordinatorRuntime}, which manages consumer groups and transactions, and {@code Standby}, which runs one replica of a replicated state.
+ * <p>This interface lets one actor class serve both {@code CoordinatorRuntime}, which manages
+ * consumer groups and transactions, and {@code Standby}, which runs one replica of a replicated
+ * state.
  */
 public interface CoordinatorCore {
   /**
@@ -39,9 +42,7 @@ public interface CoordinatorCore {
     return Long.MAX_VALUE;
   }
 
-  /**
- * Does the work that is due by {@link #nextDeadline}. Calling it too early is harmless.
- */
+  /** Does the work that is due by {@link #nextDeadline}. Calling it too early is harmless. */
   default List<CoordinatorRuntimeEffect> deadlineReached() {
     return List.of();
   }

@@ -4,7 +4,8 @@ import io.tidemark.internal.protocol.Request;
 import java.util.List;
 
 /**
- * An action, such as appending records or replying to a client, that a {@code Coordinator} returns to its caller because it performs no I/O itself.
+ * An action, such as appending records or replying to a client, that a {@code Coordinator} returns
+ * to its caller because it performs no I/O itself.
  */
 public sealed interface CoordinatorEffect<A, R> {
 

@@ -13,7 +13,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Plugs one kind of coordinator, for consumer groups or for transactions, into a broker's {@code CoordinatorRuntime}. It names the internal topic that stores the state, maps requests to that topic's partitions, and encodes the records, so that the runtime can treat all kinds alike.
+ * Plugs one kind of coordinator, for consumer groups or for transactions, into a broker's {@code
+ * CoordinatorRuntime}. It names the internal topic that stores the state, maps requests to that
+ * topic's partitions, and encodes the records, so that the runtime can treat all kinds alike.
  *
  * @param <Q> type of requests
  * @param <A> type of answers

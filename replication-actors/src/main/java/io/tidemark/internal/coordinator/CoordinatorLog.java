@@ -7,7 +7,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Lets a coordinator's state ({@code CoordinatorShard}) append records to its partition and send requests without performing I/O. Records are queued and written in batches, and a request is sent only after the records before it are committed.
+ * Lets a coordinator's state ({@code CoordinatorShard}) append records to its partition and send
+ * requests without performing I/O. Records are queued and written in batches, and a request is sent
+ * only after the records before it are committed.
  *
  * @param <R> type of records
  */

@@ -33,9 +33,13 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Turns the log reads and writes of one group or transaction {@link Coordinator} into fetch and produce requests, and feeds the results back. The requests go to the partition's leader on the same node, so they cannot be lost.
+ * Turns the log reads and writes of one group or transaction {@link Coordinator} into fetch and
+ * produce requests, and feeds the results back. The requests go to the partition's leader on the
+ * same node, so they cannot be lost.
  *
- * <p>If the coordinator throws or the outcome of a write is unknown, its memory may no longer match its log. This class then stops it, and {@code CoordinatorSet} starts a replacement that replays the log.
+ * <p>If the coordinator throws or the outcome of a write is unknown, its memory may no longer match
+ * its log. This class then stops it, and {@code CoordinatorSet} starts a replacement that replays
+ * the log.
  */
 final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
 
@@ -120,7 +124,10 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
       readAgainAt = Long.MAX_VALUE;
       read(readFrom);
     }
-    run(() -> core.timePassed(sender.now, kind.believes(sender.time) ? sender.time.earliestMs() : -1));
+    run(
+        () ->
+            core.timePassed(
+                sender.now, kind.believes(sender.time) ? sender.time.earliestMs() : -1));
   }
 
   private void produced(ProduceResponse response, Deque<byte[]> rest, long firstOffset) {

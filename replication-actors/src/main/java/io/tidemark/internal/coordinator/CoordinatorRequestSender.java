@@ -25,9 +25,13 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Sends requests to partition leaders and the controller on behalf of a broker's coordinators or of a replicated state, and matches the responses to callbacks. It also holds the current time and cluster metadata for them, and collects the effects that their actor will execute.
+ * Sends requests to partition leaders and the controller on behalf of a broker's coordinators or of
+ * a replicated state, and matches the responses to callbacks. It also holds the current time and
+ * cluster metadata for them, and collects the effects that their actor will execute.
  *
- * <p>Each request gets exactly one response, possibly a timeout, and never before the sending method has returned. Retries keep the request ID, so a response to any attempt counts. Otherwise a receiver whose disk is slower than the retry interval would always respond too late.
+ * <p>Each request gets exactly one response, possibly a timeout, and never before the sending
+ * method has returned. Retries keep the request ID, so a response to any attempt counts. Otherwise
+ * a receiver whose disk is slower than the retry interval would always respond too late.
  */
 public final class CoordinatorRequestSender {
   private static final long REPEAT_NANOS = 1_000_000_000;
@@ -40,9 +44,7 @@ public final class CoordinatorRequestSender {
   private record PendingRequest(
       Request<?> request, Consumer<Response> answer, PartitionState leader) {}
 
-  /**
- * The request ID for work from {@link #launch}, which may never finish and so is not tracked.
- */
+  /** The request ID for work from {@link #launch}, which may never finish and so is not tracked. */
   private static final long LAUNCHED = Long.MIN_VALUE;
 
   public final int self;
@@ -62,7 +64,8 @@ public final class CoordinatorRequestSender {
     this.self = self;
     this.kinds = List.copyOf(kinds);
     // A call to the log cannot be refused. The callers limit the requests that cause calls.
-    this.inFlight = new InFlightRequests<>(new RequestIdGenerator(firstRequestId), Integer.MAX_VALUE);
+    this.inFlight =
+        new InFlightRequests<>(new RequestIdGenerator(firstRequestId), Integer.MAX_VALUE);
   }
 
   /** Asks the replica that stores a coordinator's log. No message to it is lost. */
@@ -74,7 +77,8 @@ public final class CoordinatorRequestSender {
   /** Asks one broker's replica, whether it leads or not. A lost message ends in a timeout. */
   public <A extends ReplicaResponse> void askOnce(
       int broker, ReplicaRequest<A> request, Consumer<A> answer) {
-    long id = inFlight.add(new PendingRequest(request, ofAny(answer), null), now + TIMEOUT_NANOS).id();
+    long id =
+        inFlight.add(new PendingRequest(request, ofAny(answer), null), now + TIMEOUT_NANOS).id();
     effects.add(new CoordinatorRuntimeEffect.Send(id, broker, request));
   }
 

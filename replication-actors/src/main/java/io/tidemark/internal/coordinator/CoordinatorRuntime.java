@@ -11,7 +11,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Runs all group and transaction coordinators of one broker. It starts and stops them as the broker gains and loses the leadership of their internal topics' partitions, and routes each request to the responsible coordinator. All I/O is returned as effects, so the same code runs in an actor and in the simulator.
+ * Runs all group and transaction coordinators of one broker. It starts and stops them as the broker
+ * gains and loses the leadership of their internal topics' partitions, and routes each request to
+ * the responsible coordinator. All I/O is returned as effects, so the same code runs in an actor
+ * and in the simulator.
  */
 public final class CoordinatorRuntime implements CoordinatorCore {
   private static final int TICK_MS = 50;

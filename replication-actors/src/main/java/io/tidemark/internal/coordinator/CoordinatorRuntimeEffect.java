@@ -8,7 +8,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * An action, such as sending a request or running blocking work, that {@code CoordinatorRuntimeActor} executes for the coordinators or the replicated state that it hosts, which perform no I/O themselves.
+ * An action, such as sending a request or running blocking work, that {@code
+ * CoordinatorRuntimeActor} executes for the coordinators or the replicated state that it hosts,
+ * which perform no I/O themselves.
  */
 public sealed interface CoordinatorRuntimeEffect {
   /**

@@ -19,7 +19,10 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Starts and stops a broker's coordinators of one kind (consumer groups or transactions) as the cluster metadata changes. One coordinator runs for each partition of the kind's internal topic that this broker leads. Each leader epoch gets a new coordinator, because another broker may have changed the state in between.
+ * Starts and stops a broker's coordinators of one kind (consumer groups or transactions) as the
+ * cluster metadata changes. One coordinator runs for each partition of the kind's internal topic
+ * that this broker leads. Each leader epoch gets a new coordinator, because another broker may have
+ * changed the state in between.
  */
 final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
   private final CoordinatorKind<Q, A, R> kind;
@@ -44,7 +47,8 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
       PartitionId id = new PartitionId(topic.id(), i);
       PartitionState state = sender.image.partition(id);
       boolean leads = state.leader() == sender.self;
-      if (coordinators.containsKey(i) && (!leads || coordinators.get(i).epoch() != state.leaderEpoch())) {
+      if (coordinators.containsKey(i)
+          && (!leads || coordinators.get(i).epoch() != state.leaderEpoch())) {
         coordinators.remove(i).stop();
       }
       if (leads && !coordinators.containsKey(i)) {
@@ -79,7 +83,9 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
   /** A replaced broker stays fenced, while its successor may run at the same address. */
   private static List<NodeTag> tagsOf(MetadataImage image, Predicate<RegisteredBroker> isGone) {
     Set<String> addresses = new TreeSet<>();
-    image.brokers().values().stream().filter(isGone).forEach(broker -> addresses.add(broker.address()));
+    image.brokers().values().stream()
+        .filter(isGone)
+        .forEach(broker -> addresses.add(broker.address()));
     image.brokers().values().stream()
         .filter(broker -> !broker.fenced() && !isGone.test(broker))
         .forEach(broker -> addresses.remove(broker.address()));

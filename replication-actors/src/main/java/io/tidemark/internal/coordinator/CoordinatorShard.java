@@ -10,9 +10,13 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The in-memory state and request handling for one partition of an internal topic, for example all consumer groups whose IDs map to that partition.
+ * The in-memory state and request handling for one partition of an internal topic, for example all
+ * consumer groups whose IDs map to that partition.
  *
- * <p>An implementation does not have to deal with replication. It changes its state immediately and appends a record of the change to its {@code CoordinatorLog}. The enclosing {@code Coordinator} delays responses until that record is committed, and replays the records into a new shard after a failover.
+ * <p>An implementation does not have to deal with replication. It changes its state immediately and
+ * appends a record of the change to its {@code CoordinatorLog}. The enclosing {@code Coordinator}
+ * delays responses until that record is committed, and replays the records into a new shard after a
+ * failover.
  *
  * @param <Q> type of requests
  * @param <A> type of answers
@@ -63,8 +67,9 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
   }
 
   /**
- * Returns true if the coordinator's owner starts appends with {@code Coordinator.appendNext} and retries them itself. Several appends can then be in flight.
- */
+   * Returns true if the coordinator's owner starts appends with {@code Coordinator.appendNext} and
+   * retries them itself. Several appends can then be in flight.
+   */
   default boolean pacesAppends() {
     return false;
   }

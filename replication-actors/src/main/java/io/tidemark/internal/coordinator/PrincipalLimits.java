@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Prevents one principal (an authenticated user) from using up all the consumer groups or transactional IDs that a coordinator can hold. A principal may use half of the capacity that the others leave. For example, with a limit of 10,000 groups, of which others use 2,000, it can create 4,000.
+ * Prevents one principal (an authenticated user) from using up all the consumer groups or
+ * transactional IDs that a coordinator can hold. A principal may use half of the capacity that the
+ * others leave. For example, with a limit of 10,000 groups, of which others use 2,000, it can
+ * create 4,000.
  */
 public final class PrincipalLimits {
   private final Map<String, Integer> principals = new HashMap<>();

@@ -1,7 +1,8 @@
 package io.tidemark.internal.replica;
 
 /**
- * Monitoring data about a replica's use of the object store (such as S3) that holds backups and the older records of tiered topics.
+ * Monitoring data about a replica's use of the object store (such as S3) that holds backups and the
+ * older records of tiered topics.
  *
  * @param localStartOffset records below it are only in the store; 0 if all are on the disk
  * @param failure why it cannot upload or read an object; null if it can

@@ -12,12 +12,19 @@ import io.tidemark.internal.replication.leader.DelayedFetches;
 import io.tidemark.internal.replication.leader.DelayedFetches.DelayedFetch;
 
 /**
- * Serves consumers' fetches from a follower, which may be closer to them than the leader (KIP-392). Consumers get only records below the high watermark that the follower knows. A fetch that finds none waits here until more are committed or its maximum wait has passed.
+ * Serves consumers' fetches from a follower, which may be closer to them than the leader (KIP-392).
+ * Consumers get only records below the high watermark that the follower knows. A fetch that finds
+ * none waits here until more are committed or its maximum wait has passed.
  */
 final class DelayedFollowerReads {
   private final DelayedFetches delayed = new DelayedFetches();
 
-  void fetch(long token, FetchRequest request, FetchResponse emptyResponse, LogState log, ReplicaStep step) {
+  void fetch(
+      long token,
+      FetchRequest request,
+      FetchResponse emptyResponse,
+      LogState log,
+      ReplicaStep step) {
 
     long offset = request.fetchOffset();
     if (offset < log.startOffset() || offset > log.endOffset()) {
@@ -26,7 +33,9 @@ final class DelayedFollowerReads {
     }
     long deadline = step.now() + request.maxWaitMs() * ReplicaSettings.NANOS_PER_MS;
     DelayedFetch fetch = new DelayedFetch(token, request, deadline, log.bytes());
-    if (offset < limitOf(request, emptyResponse) || request.maxWaitMs() <= 0 || !delayed.add(fetch)) {
+    if (offset < limitOf(request, emptyResponse)
+        || request.maxWaitMs() <= 0
+        || !delayed.add(fetch)) {
       answer(fetch, emptyResponse, log, step);
     }
   }
@@ -67,7 +76,9 @@ final class DelayedFollowerReads {
   }
 
   private static long limitOf(FetchRequest request, FetchResponse emptyResponse) {
-    return request.readsCommitted() ? emptyResponse.lastStableOffset() : emptyResponse.highWatermark();
+    return request.readsCommitted()
+        ? emptyResponse.lastStableOffset()
+        : emptyResponse.highWatermark();
   }
 
   private static FetchResponse outOfRange(FetchResponse emptyResponse) {

@@ -5,7 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Notifies callers in this process when a replica has new committed records. A Kafka fetch can cover many partitions and must return as soon as any of them has data, so it registers one callback with each replica instead of leaving a fetch waiting at each.
+ * Notifies callers in this process when a replica has new committed records. A Kafka fetch can
+ * cover many partitions and must return as soon as any of them has data, so it registers one
+ * callback with each replica instead of leaving a fetch waiting at each.
  */
 public final class NewRecordWaiters {
 

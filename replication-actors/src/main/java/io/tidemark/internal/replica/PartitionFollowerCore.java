@@ -19,7 +19,10 @@ import java.nio.ByteBuffer;
 import java.util.function.Supplier;
 
 /**
- * The follower role of a partition replica during one leader epoch. {@link FollowerCore}, which the controller quorum also uses, copies the leader's log. This class adds what only partitions need: it enables throttling while the replica is out of sync, pauses copying while the disk is nearly full, and serves consumers that read from this follower (KIP-392).
+ * The follower role of a partition replica during one leader epoch. {@link FollowerCore}, which the
+ * controller quorum also uses, copies the leader's log. This class adds what only partitions need:
+ * it enables throttling while the replica is out of sync, pauses copying while the disk is nearly
+ * full, and serves consumers that read from this follower (KIP-392).
  */
 final class PartitionFollowerCore implements ReplicaRole.Active {
   private static final long FULL_DISK_PAUSE_NANOS = 1_000_000_000;
@@ -71,16 +74,20 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
   private FetchResponse emptyResponse() {
     FollowerIdentity identity = follower.following();
     return FetchResponse.of(
-        writer.log(), highWatermark(), new CurrentLeader(identity.leader(), identity.leaderEpoch()));
+        writer.log(),
+        highWatermark(),
+        new CurrentLeader(identity.leader(), identity.leaderEpoch()));
   }
 
   @Override
   public void answered(long requestId, ReplicaResponse response, ReplicaStep step) {
-    if (response instanceof FetchResponse it && it.records().hasRemaining() && !hasRoom()) {
+    if (response instanceof FetchResponse fetched
+        && fetched.records().hasRemaining()
+        && !hasRoom()) {
       // Drop the records, but process the rest of the response after a pause. The leader's log
       // start offset may allow deletions that free disk space.
       if (follower.awaits(requestId)) {
-        delayed = new ReplicaInput.Answered(requestId, it.withRecords(ByteBuffer.allocate(0)));
+        delayed = new ReplicaInput.Answered(requestId, fetched.withRecords(ByteBuffer.allocate(0)));
         delayedUntil = Math.min(delayedUntil, step.now() + FULL_DISK_PAUSE_NANOS);
       }
     } else if (response instanceof FetchResponse fetched) {

@@ -50,11 +50,17 @@ import io.tidemark.internal.retry.RequestIdGenerator;
 import java.util.Objects;
 
 /**
- * The leader role of a partition replica during one leader epoch. It dispatches requests, completed writes and timeouts to the classes that implement the leader's duties, and performs no I/O itself.
+ * The leader role of a partition replica during one leader epoch. It dispatches requests, completed
+ * writes and timeouts to the classes that implement the leader's duties, and performs no I/O
+ * itself.
  *
- * <p>On the main path, {@link PendingProduces} appends a producer's batch, and {@link LeaderCore} serves it to the followers. When {@link InSyncReplicas} finds that all in-sync replicas have the batch, the high watermark advances, and a producer with acks=all gets its response. The other parts handle transactions, retention, backups and slow disks.
+ * <p>On the main path, {@link PendingProduces} appends a producer's batch, and {@link LeaderCore}
+ * serves it to the followers. When {@link InSyncReplicas} finds that all in-sync replicas have the
+ * batch, the high watermark advances, and a producer with acks=all gets its response. The other
+ * parts handle transactions, retention, backups and slow disks.
  *
- * <p>Each epoch gets a new instance, so that followers' acknowledgements from an earlier epoch can never commit records.
+ * <p>Each epoch gets a new instance, so that followers' acknowledgements from an earlier epoch can
+ * never commit records.
  */
 public final class PartitionLeaderCore implements ReplicaRole.Active {
 
@@ -105,7 +111,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
             new PartitionFetchPolicy(isr, from.throttle()),
             from.highWatermark());
     this.idleFollowers = new IdleFollowerNotifier(leader, isr, writer, settings);
-    this.unknownProducers = from.firstBatches();
+    this.unknownProducers = from.unknownProducers();
     this.pendingProduces =
         new PendingProduces(leader, isr, settings, writer, unknownProducers, from.memory());
     this.transactions = new PartitionTransactions(pendingProduces, settings, from.ids());
@@ -239,8 +245,10 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
   }
 
   /**
- * Handles an offset lookup. A deposed leader could report an outdated log end, so the leadership is confirmed first. The log start offset needs no confirmation, because an outdated value only causes another request.
- */
+   * Handles an offset lookup. A deposed leader could report an outdated log end, so the leadership
+   * is confirmed first. The log start offset needs no confirmation, because an outdated value only
+   * causes another request.
+   */
   private void listOffsets(ReplicaInput.Asked ask, ListOffsetsRequest request, ReplicaStep step) {
     if (!ask.internal()) {
       // A query on a follower may be waiting for the high watermark. Sending it now lets the
@@ -439,7 +447,9 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
   public long nextDeadline(long now) {
     long silence = isr.nextSilence(leader.followers(), writer.log().endOffset(), now);
     long lag =
-        Math.min(idleFollowers.allAreAtTheEnd() ? Long.MAX_VALUE : nextLagCheck, idleFollowers.nextDeadline());
+        Math.min(
+            idleFollowers.allAreAtTheEnd() ? Long.MAX_VALUE : nextLagCheck,
+            idleFollowers.nextDeadline());
     lag = Math.min(lag, slowFollowers.nextDeadline());
     lag = uploads == null ? lag : Math.min(lag, uploads.nextDeadline());
     return Math.min(

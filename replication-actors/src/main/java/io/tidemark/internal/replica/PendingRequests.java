@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Maps numeric tokens to the callbacks of requests that a replica has not answered yet. The replica's decision logic sees only the tokens, which keeps it free of actor references. The callback of a follower's latest fetch can also be kept, so that the leader can send further records without waiting for another fetch.
+ * Maps numeric tokens to the callbacks of requests that a replica has not answered yet. The
+ * replica's decision logic sees only the tokens, which keeps it free of actor references. The
+ * callback of a follower's latest fetch can also be kept, so that the leader can send further
+ * records without waiting for another fetch.
  */
 public final class PendingRequests {
   private final Map<Long, Consumer<?>> callers = new HashMap<>();

@@ -47,11 +47,17 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Makes all decisions for one replica of a partition. It turns each {@link ReplicaInput}, such as a request or a completed write, into a list of effects. It has no clock or I/O of its own, so the same code runs in the {@code PartitionReplica} actor and in the simulator.
+ * Makes all decisions for one replica of a partition. It turns each {@link ReplicaInput}, such as a
+ * request or a completed write, into a list of effects. It has no clock or I/O of its own, so the
+ * same code runs in the {@code PartitionReplica} actor and in the simulator.
  *
- * <p>Whenever the cluster metadata shows a new leader epoch, the replica ends its role and takes a new one: leader ({@link PartitionLeaderCore}), follower ({@link PartitionFollowerCore}), restoring a backup ({@link RestoringCore}), or idle. The log and its compaction outlive these roles. Once the log has failed or the replica was removed, this instance takes no further role.
+ * <p>Whenever the cluster metadata shows a new leader epoch, the replica ends its role and takes a
+ * new one: leader ({@link PartitionLeaderCore}), follower ({@link PartitionFollowerCore}),
+ * restoring a backup ({@link RestoringCore}), or idle. The log and its compaction outlive these
+ * roles. Once the log has failed or the replica was removed, this instance takes no further role.
  *
- * <p>Invariant: a role begins only when no write of the previous role is in progress. Otherwise it would start from a log end offset that is about to change.
+ * <p>Invariant: a role begins only when no write of the previous role is in progress. Otherwise it
+ * would start from a log end offset that is about to change.
  */
 public class ReplicaCore {
   private static final long CHECKPOINT_INTERVAL_NANOS = 1_000 * ReplicaSettings.NANOS_PER_MS;
@@ -165,8 +171,9 @@ public class ReplicaCore {
   }
 
   /**
- * Runs after every input, so that waiting consumers, compaction and uploads see the new log and high watermark.
- */
+   * Runs after every input, so that waiting consumers, compaction and uploads see the new log and
+   * high watermark.
+   */
   private void afterInput(ReplicaStep step) {
     if (writer != null) {
       memory.count(writer.log().producers(), step.now());
@@ -328,7 +335,10 @@ public class ReplicaCore {
               partition, self, view.brokerEpoch(), null, state.leader(), state.leaderEpoch());
       PartitionFollowerCore following =
           new PartitionFollowerCore(
-              new FollowerCore(identity, settings, writer, highWatermark, ids), writer, throttle, disk);
+              new FollowerCore(identity, settings, writer, highWatermark, ids),
+              writer,
+              throttle,
+              disk);
       role = following;
       following.start(view, step);
       report("following broker " + state.leader() + " from offset " + log.endOffset(), step);
@@ -343,8 +353,10 @@ public class ReplicaCore {
   }
 
   /**
- * Returns whether the log must be emptied before a new role begins. That applies to an unfinished copy of a compacted log: it may lack keys, so it must not lead, and only the leader that it was copied from could complete it.
- */
+   * Returns whether the log must be emptied before a new role begins. That applies to an unfinished
+   * copy of a compacted log: it may lack keys, so it must not lead, and only the leader that it was
+   * copied from could complete it.
+   */
   public boolean isDroppedBeforeRole(LogState log) {
     return log.isHalfCopied();
   }
@@ -370,7 +382,8 @@ public class ReplicaCore {
             : null;
     if (diskFullReason != null) {
       unknownProducers.refused(request, log(), step.now());
-      step.answer(ask.token(), request.refused(ErrorCode.DISK_FULL, currentLeader(), diskFullReason));
+      step.answer(
+          ask.token(), request.refused(ErrorCode.DISK_FULL, currentLeader(), diskFullReason));
       return;
     }
     if (request instanceof CompactRequest
@@ -425,8 +438,10 @@ public class ReplicaCore {
   }
 
   /**
- * Returns the response of a broker that runs no replica of the partition. If the request names an epoch, the error is UNKNOWN_LEADER_EPOCH, because a leader would take NOT_LEADER_OR_FOLLOWER as confirmation that its epoch is still current.
- */
+   * Returns the response of a broker that runs no replica of the partition. If the request names an
+   * epoch, the error is UNKNOWN_LEADER_EPOCH, because a leader would take NOT_LEADER_OR_FOLLOWER as
+   * confirmation that its epoch is still current.
+   */
   public static <A extends ReplicaResponse> A refusedWithoutReplica(ReplicaRequest<A> request) {
     return request.refused(
         request.leaderEpoch() >= 0
@@ -487,8 +502,8 @@ public class ReplicaCore {
   }
 
   /**
- * Sets the source of disk space readings. Call this before the first input.
- *
+   * Sets the source of disk space readings. Call this before the first input.
+   *
    * @param space returns the node's last measurement, and does no I/O
    */
   public void watchDisk(Supplier<ReplicaInput.Disk> space) {
@@ -496,8 +511,9 @@ public class ReplicaCore {
   }
 
   /**
- * Sets the account that is charged for this replica's heap usage. Call this once, before the first metadata arrives.
- */
+   * Sets the account that is charged for this replica's heap usage. Call this once, before the
+   * first metadata arrives.
+   */
   public void countIn(ReplicaMemoryAccount ofNode) {
     memory = ofNode;
   }
@@ -544,8 +560,9 @@ public class ReplicaCore {
   }
 
   /**
- * The epoch by which an unclean election ranks this log. An unfinished copy of a compacted log counts as empty.
- */
+   * The epoch by which an unclean election ranks this log. An unfinished copy of a compacted log
+   * counts as empty.
+   */
   public int lastEpoch() {
     return isDroppedBeforeRole(log()) ? -1 : log().lastEpoch();
   }

@@ -7,7 +7,9 @@ import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replication.ReplicaStep;
 
 /**
- * The role of a partition replica during one leader epoch: leading, following, restoring a backup, or idle. {@code ReplicaCore} replaces the role object when the epoch changes, which discards the state that was valid only in the old epoch.
+ * The role of a partition replica during one leader epoch: leading, following, restoring a backup,
+ * or idle. {@code ReplicaCore} replaces the role object when the epoch changes, which discards the
+ * state that was valid only in the old epoch.
  */
 sealed interface ReplicaRole {
   /** The replica neither leads nor follows. */

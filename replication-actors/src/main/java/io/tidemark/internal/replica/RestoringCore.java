@@ -21,7 +21,10 @@ import io.tidemark.internal.retry.RetryState;
 import java.util.function.Supplier;
 
 /**
- * The role in which a replica fills its log from a backup in the object store, while the partition has no leader. It downloads the next part while the disk writes the previous one, and retries failed reads with a backoff. Only a few replicas of a node restore at a time, which bounds their memory usage.
+ * The role in which a replica fills its log from a backup in the object store, while the partition
+ * has no leader. It downloads the next part while the disk writes the previous one, and retries
+ * failed reads with a backoff. Only a few replicas of a node restore at a time, which bounds their
+ * memory usage.
  */
 final class RestoringCore implements ReplicaRole.Active {
 
@@ -106,8 +109,9 @@ final class RestoringCore implements ReplicaRole.Active {
   }
 
   /**
- * Returns whether the next read may begin. It may overlap only with an append, because the log's state after any other write is not known in advance.
- */
+   * Returns whether the next read may begin. It may overlap only with an append, because the log's
+   * state after any other write is not known in advance.
+   */
   private boolean mayRead() {
     return !complete
         && unwritten == null

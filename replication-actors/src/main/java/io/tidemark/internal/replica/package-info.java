@@ -1,8 +1,14 @@
 /**
- * The logic of one replica of a partition. Depending on the cluster metadata, the replica leads ({@code PartitionLeaderCore}), follows ({@code PartitionFollowerCore}), or restores its log from a backup ({@code RestoringCore}).
+ * The logic of one replica of a partition. Depending on the cluster metadata, the replica leads
+ * ({@code PartitionLeaderCore}), follows ({@code PartitionFollowerCore}), or restores its log from
+ * a backup ({@code RestoringCore}).
  *
- * <p>A class whose name ends in Core has no actor, clock or I/O. It receives inputs and returns effects, which {@code replica.actor} executes in production and the simulator executes in tests.
+ * <p>A class whose name ends in Core has no actor, clock or I/O. It receives inputs and returns
+ * effects, which {@code replica.actor} executes in production and the simulator executes in tests.
  *
- * <p>Fetching, truncation and the high watermark are in {@code replication}, because the controller quorum uses them too. This package and its subpackages add what only partitions need: produce requests, in-sync replicas, transactions and retention in {@code replica.leader}, and log compaction in {@code replica.compaction}. Start with {@code ReplicaCore}.
+ * <p>Fetching, truncation and the high watermark are in {@code replication}, because the controller
+ * quorum uses them too. This package and its subpackages add what only partitions need: produce
+ * requests, in-sync replicas, transactions and retention in {@code replica.leader}, and log
+ * compaction in {@code replica.compaction}. Start with {@code ReplicaCore}.
  */
 package io.tidemark.internal.replica;

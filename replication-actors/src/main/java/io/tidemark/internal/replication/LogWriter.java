@@ -12,9 +12,12 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Queues the changes to a replica's log, such as appends, truncations and compaction results, and has the replica's actor persist them one at a time. Replication, retention and compaction all write through it, which gives their changes a single order.
+ * Queues the changes to a replica's log, such as appends, truncations and compaction results, and
+ * has the replica's actor persist them one at a time. Replication, retention and compaction all
+ * write through it, which gives their changes a single order.
  *
- * <p>Invariant: {@link #log()} changes only when a write is durable, so nothing that is acknowledged from it can be lost in a crash.
+ * <p>Invariant: {@link #log()} changes only when a write is durable, so nothing that is
+ * acknowledged from it can be lost in a crash.
  */
 public final class LogWriter {
   private final Deque<LogEvent> queue = new ArrayDeque<>();
@@ -38,8 +41,10 @@ public final class LogWriter {
   }
 
   /**
- * The log's state including the append in flight, which lets replication overlap with the local write. That append can still fail, so this state must not be acknowledged or shown to consumers.
- */
+   * The log's state including the append in flight, which lets replication overlap with the local
+   * write. That append can still fail, so this state must not be acknowledged or shown to
+   * consumers.
+   */
   public LogState withInFlight() {
     if (ahead == null && inFlight instanceof BatchesAppended) {
       ahead = log.apply(inFlight);

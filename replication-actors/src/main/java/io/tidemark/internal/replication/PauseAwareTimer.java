@@ -1,9 +1,12 @@
 package io.tidemark.internal.replication;
 
 /**
- * Measures how long a replica has waited for a peer or a disk, while discounting pauses of its own process, such as garbage collections. After a pause, the awaited message may already be in the mailbox, and an ordinary timeout would blame a healthy peer.
+ * Measures how long a replica has waited for a peer or a disk, while discounting pauses of its own
+ * process, such as garbage collections. After a pause, the awaited message may already be in the
+ * mailbox, and an ordinary timeout would blame a healthy peer.
  *
- * <p>The owner polls the timer four times per timeout. A much longer gap between two polls indicates a pause, so no gap counts for more than three eighths of the timeout.
+ * <p>The owner polls the timer four times per timeout. A much longer gap between two polls
+ * indicates a pause, so no gap counts for more than three eighths of the timeout.
  */
 public final class PauseAwareTimer {
   private static final int POLLS_PER_TIMEOUT = 4;
@@ -34,7 +37,8 @@ public final class PauseAwareTimer {
   }
 
   public long waitedNanos(long now) {
-    return waitedNanos + Math.max(0, Math.min(now - polledAt, limitNanos / POLLS_PER_TIMEOUT * 3 / 2));
+    return waitedNanos
+        + Math.max(0, Math.min(now - polledAt, limitNanos / POLLS_PER_TIMEOUT * 3 / 2));
   }
 
   /** When {@link #isOver} must be called again. */

@@ -20,7 +20,9 @@ import io.tidemark.internal.stream.StreamWalk;
 import java.nio.ByteBuffer;
 
 /**
- * An action, such as writing to the log or sending a response, that the replication logic returns instead of performing I/O itself. The replica's actor, or the simulator, executes the effects in order and reports their results as new inputs.
+ * An action, such as writing to the log or sending a response, that the replication logic returns
+ * instead of performing I/O itself. The replica's actor, or the simulator, executes the effects in
+ * order and reports their results as new inputs.
  */
 public sealed interface ReplicaEffect {
 
@@ -60,8 +62,10 @@ public sealed interface ReplicaEffect {
     private static final int REGION_OFFSETS = 50_000;
 
     /**
- * Batches below this offset can be sent directly from their files (zero-copy). That is impossible where the response must list aborted transactions, which requires reading the batches.
- */
+     * Batches below this offset can be sent directly from their files (zero-copy). That is
+     * impossible where the response must list aborted transactions, which requires reading the
+     * batches.
+     */
     public long regionLimit() {
       long near = Math.min(limit, from + REGION_OFFSETS);
       if (!zeroCopy

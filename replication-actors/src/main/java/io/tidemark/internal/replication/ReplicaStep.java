@@ -5,7 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The context that is passed through the replication logic while it handles one input, such as a request or a completed write. It supplies the current time and collects the effects to execute afterwards, so that the logic needs neither a clock nor I/O.
+ * The context that is passed through the replication logic while it handles one input, such as a
+ * request or a completed write. It supplies the current time and collects the effects to execute
+ * afterwards, so that the logic needs neither a clock nor I/O.
  */
 public final class ReplicaStep {
   private final long now;

@@ -11,14 +11,18 @@ import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /**
- * Decides when a starting node has rebuilt its state machines and journal state from its logs. A rolling restart must wait for this, or it would stop the next node before this one can take over.
+ * Decides when a starting node has rebuilt its state machines and journal state from its logs. A
+ * rolling restart must wait for this, or it would stop the next node before this one can take over.
  *
- * <p>Each partition must be applied up to the log end offset that it had when its replica was first seen in sync. The high watermark is no suitable target, because it is briefly too low after a start. A partition that makes no progress stops counting after a timeout.
+ * <p>Each partition must be applied up to the log end offset that it had when its replica was first
+ * seen in sync. The high watermark is no suitable target, because it is briefly too low after a
+ * start. A partition that makes no progress stops counting after a timeout.
  */
 public final class InitialLoadTracker {
   /**
- * How long to wait for state machine types that ran here before the restart. The application may initialize them late, or never again.
- */
+   * How long to wait for state machine types that ran here before the restart. The application may
+   * initialize them late, or never again.
+   */
   static final long START_NANOS = 10_000_000_000L;
 
   /** One unreadable log must not keep all nodes of an application out of service. */
@@ -55,10 +59,11 @@ public final class InitialLoadTracker {
       TopicImage topic = image.topicsById().get(id.topicId());
       boolean runs = hosted.contains(topic.name()) || TopicName.isOfJournal(topic.name());
       if ((runs || ranHere(topic, image)) && canLoad(topic, image.partition(id))) {
-        Progress it = advanced(id, now);
-        next.put(id, it);
+        Progress current = advanced(id, now);
+        next.put(id, current);
         isDone &=
-            it.applied() >= it.target() || now - it.since() >= (runs ? STALL_NANOS : START_NANOS);
+            current.applied() >= current.target()
+                || now - current.since() >= (runs ? STALL_NANOS : START_NANOS);
       }
     }
     progress = next;
@@ -70,8 +75,9 @@ public final class InitialLoadTracker {
   }
 
   /**
- * Returns whether the partition can load now. If it needs more replicas, waiting could deadlock, because their nodes may start only when this node is ready.
- */
+   * Returns whether the partition can load now. If it needs more replicas, waiting could deadlock,
+   * because their nodes may start only when this node is ready.
+   */
   private boolean canLoad(TopicImage topic, PartitionState state) {
     return state.isr().contains(self)
         && state.isr().size() >= topic.config().minIsr(state.replicationFactor());

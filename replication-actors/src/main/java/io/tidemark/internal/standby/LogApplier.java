@@ -28,11 +28,17 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Applies a partition's committed records, in order, to the in-memory {@link ReplicatedState} of one replica. On a follower it fetches them from the local log. On the leader, {@code StandbyLeader} passes them in as they are committed (M1).
+ * Applies a partition's committed records, in order, to the in-memory {@link ReplicatedState} of
+ * one replica. On a follower it fetches them from the local log. On the leader, {@code
+ * StandbyLeader} passes them in as they are committed (M1).
  *
- * <p>Compaction removes records that later ones replace, so a partly replayed log can yield a state that never existed. The state therefore counts as complete only beyond the compacted range. It is discarded and rebuilt after an unclean election, or if compaction removed tombstones that it had not applied.
+ * <p>Compaction removes records that later ones replace, so a partly replayed log can yield a state
+ * that never existed. The state therefore counts as complete only beyond the compacted range. It is
+ * discarded and rebuilt after an unclean election, or if compaction removed tombstones that it had
+ * not applied.
  *
- * <p>Invariant: a complete state equals the result of applying the uncompacted log up to the same offset (M11).
+ * <p>Invariant: a complete state equals the result of applying the uncompacted log up to the same
+ * offset (M11).
  */
 final class LogApplier implements ReplicatedStateContext {
   private static final int FETCH_BYTES = 1 << 20;
@@ -58,7 +64,10 @@ final class LogApplier implements ReplicatedStateContext {
   private int maxBytes;
   private long applied;
 
-  /** The cleaner may have removed records that only those below this offset replace. */
+  /**
+   * The state is incomplete until this offset is applied, because compaction may have removed
+   * records whose replacements come later.
+   */
   private long completeAt;
 
   /** The lowest bound of removed tombstones in all that was read. */

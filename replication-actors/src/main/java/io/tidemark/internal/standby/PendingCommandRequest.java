@@ -11,7 +11,9 @@ import java.util.stream.IntStream;
 /**
  * Tracks a client request with several commands while the partition's leader executes them.
  *
- * <p>So that slow commands do not delay replies that are ready, a request that has taken 100 ms is answered early with the replies so far. The other commands keep running, and the client obtains their replies by sending them again (M24).
+ * <p>So that slow commands do not delay replies that are ready, a request that has taken 100 ms is
+ * answered early with the replies so far. The other commands keep running, and the client obtains
+ * their replies by sending them again (M24).
  */
 final class PendingCommandRequest {
   private static final long EARLY_ANSWER_NANOS = 100_000_000;

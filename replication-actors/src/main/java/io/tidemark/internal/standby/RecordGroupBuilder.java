@@ -14,7 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Collects the records that a replicated state appends on the partition's leader, and assigns their offsets and timestamps before they are written. It queues them in groups that are never split across record batches, so that a command's records and its stored reply are committed together or not at all.
+ * Collects the records that a replicated state appends on the partition's leader, and assigns their
+ * offsets and timestamps before they are written. It queues them in groups that are never split
+ * across record batches, so that a command's records and its stored reply are committed together or
+ * not at all.
  */
 final class RecordGroupBuilder implements ReplicatedStateLog {
   private static final long BUSY_BYTES = 8 << 20;

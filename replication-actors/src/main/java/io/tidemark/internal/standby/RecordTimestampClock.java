@@ -5,7 +5,9 @@ import io.tidemark.internal.clock.AgreedTime;
 /**
  * Produces the timestamps for the records that the leader of a replicated state appends.
  *
- * <p>It follows the wall-clock time on which the cluster's nodes agree, but ignores small backward steps, so that state machines do not see time run backwards after a failover. Only if the last timestamp is more than ten seconds ahead, which indicates a wrong clock, does it jump back (M18).
+ * <p>It follows the wall-clock time on which the cluster's nodes agree, but ignores small backward
+ * steps, so that state machines do not see time run backwards after a failover. Only if the last
+ * timestamp is more than ten seconds ahead, which indicates a wrong clock, does it jump back (M18).
  */
 final class RecordTimestampClock {
   /** A timestamp that is further ahead came from a wrong clock. The time does not wait for it. */

@@ -7,9 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The stored replies of one client's session with a partition. They let any leader answer a retried command without running it again (M5, M7). This class is immutable.
+ * The stored replies of one client's session with a partition. They let any leader answer a retried
+ * command without running it again (M5, M7). This class is immutable.
  *
- * <p>Commands carry consecutive sequence numbers. Their replies are written to the partition's log together with the commands' own records, and are kept until the client acknowledges them.
+ * <p>Commands carry consecutive sequence numbers. Their replies are written to the partition's log
+ * together with the commands' own records, and are kept until the client acknowledges them.
  *
  * @param id the offset of its first record
  * @param acknowledged commands below this number never run, and their replies are not needed

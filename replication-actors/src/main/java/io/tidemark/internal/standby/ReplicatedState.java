@@ -7,9 +7,16 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * State that every replica of a partition derives from the partition's log, so that a follower can take over without replaying it. State machines and the journal for entities implement this interface. {@code Standby}, called the runtime below, applies the log, deduplicates commands and orders reads. It calls all methods on one thread, and the state has no clock or I/O of its own.
+ * State that every replica of a partition derives from the partition's log, so that a follower can
+ * take over without replaying it. State machines and the journal for entities implement this
+ * interface. {@code Standby}, called the runtime below, applies the log, deduplicates commands and
+ * orders reads. It calls all methods on one thread, and the state has no clock or I/O of its own.
  *
- * <p>An implementation must keep committed state apart from changes that the leader has only appended. Queries see only committed state, whereas commands see both (M2). If a command or query throws, only that request fails, so neither may modify committed state. If another method throws, the state is rebuilt from the log. Buffers are views of larger buffers, so copy any bytes that you keep.
+ * <p>An implementation must keep committed state apart from changes that the leader has only
+ * appended. Queries see only committed state, whereas commands see both (M2). If a command or query
+ * throws, only that request fails, so neither may modify committed state. If another method throws,
+ * the state is rebuilt from the log. Buffers are views of larger buffers, so copy any bytes that
+ * you keep.
  */
 public interface ReplicatedState {
   /**
@@ -25,8 +32,9 @@ public interface ReplicatedState {
   default void epochAt(int leaderEpoch, long offset) {}
 
   /**
- * Called after a series of {@link #apply} calls. Answer waiting queries here, because during {@code apply} only some of a command's records may have been applied.
- */
+   * Called after a series of {@link #apply} calls. Answer waiting queries here, because during
+   * {@code apply} only some of a command's records may have been applied.
+   */
   default void afterApply() {}
 
   /** All earlier records are applied, and commands follow. The log is valid until stepDown. */
@@ -114,7 +122,8 @@ public interface ReplicatedState {
   }
 
   /**
-   * A running count of the cleanable records with {@code KeepFromHeader.NO_LAG}; it starts passes.
+   * The total size so far of the compactable records that are exempt from the minimum compaction
+   * lag ({@code KeepFromHeader.NO_LAG}). Its growth triggers compaction.
    */
   default long noLagBytes() {
     return 0;

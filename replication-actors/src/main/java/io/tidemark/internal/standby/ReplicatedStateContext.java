@@ -16,7 +16,10 @@ import java.util.function.Supplier;
 /**
  * Gives a {@code ReplicatedState} access to the clock, the local log and the rest of the cluster.
  *
- * <p>A replicated state runs on a single thread and performs no I/O of its own, so that the same code can run in a deterministic simulation. It uses this interface to read older records, contact other replicas and run blocking work in the background. Results are delivered on the state's own thread, so callbacks need no locking.
+ * <p>A replicated state runs on a single thread and performs no I/O of its own, so that the same
+ * code can run in a deterministic simulation. It uses this interface to read older records, contact
+ * other replicas and run blocking work in the background. Results are delivered on the state's own
+ * thread, so callbacks need no locking.
  */
 public interface ReplicatedStateContext {
   PartitionId partition();
@@ -115,14 +118,10 @@ public interface ReplicatedStateContext {
   /** Opens an account of this topic in the node's memory. The runtime closes it with the state. */
   MemoryAccount memory(MemoryCategory use);
 
-  /**
- * Returns whether timers and jobs are paused because of a restore from a backup.
- */
+  /** Returns whether timers and jobs are paused because of a restore from a backup. */
   boolean holdsWork();
 
-  /**
- * Returns whether external calls are paused because of a restore, even if other work runs.
- */
+  /** Returns whether external calls are paused because of a restore, even if other work runs. */
   boolean holdsCalls();
 
   /** Logs a warning for the operator. The runtime adds the partition and the broker. */

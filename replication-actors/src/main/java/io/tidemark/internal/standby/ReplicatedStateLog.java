@@ -7,7 +7,9 @@ import java.util.List;
 /**
  * Lets a {@code ReplicatedState} append records to its partition while its replica is the leader.
  *
- * <p>Consecutive records form a group, which is written in one batch and is therefore committed atomically. The runtime ends a group only between commands or after another call to the state, so a failover never keeps half of a command's changes.
+ * <p>Consecutive records form a group, which is written in one batch and is therefore committed
+ * atomically. The runtime ends a group only between commands or after another call to the state, so
+ * a failover never keeps half of a command's changes.
  */
 public interface ReplicatedStateLog {
   /** The offset that the next record gets. The leader stops if the log disagrees (J5). */

@@ -4,9 +4,13 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.nio.ByteBuffer;
 
 /**
- * Converts one leader's log offsets into revisions, which are numbers that keep increasing even if the log loses records, as fencing tokens must (M21).
+ * Converts one leader's log offsets into revisions, which are numbers that keep increasing even if
+ * the log loses records, as fencing tokens must (M21).
  *
- * <p>Offsets are reused after an unclean election or a restore from a backup, and no node may know how high they had been. Each leader therefore starts its revisions no lower than the current time in microseconds, which advances faster than a partition can append records. This is a hybrid logical clock.
+ * <p>Offsets are reused after an unclean election or a restore from a backup, and no node may know
+ * how high they had been. Each leader therefore starts its revisions no lower than the current time
+ * in microseconds, which advances faster than a partition can append records. This is a hybrid
+ * logical clock.
  *
  * @param base a record's revision is its offset plus this
  */

@@ -20,9 +20,13 @@ import java.util.function.Consumer;
 /**
  * Runs clients' commands on the leader of a replicated state, in order and at most once each.
  *
- * <p>A client retries after a timeout or failover without knowing whether its command ran. It therefore opens a session and gives each command a sequence number. This class stores the replies in the log, answers retries from them, and expires sessions whose clients have gone silent (M5 to M7).
+ * <p>A client retries after a timeout or failover without knowing whether its command ran. It
+ * therefore opens a session and gives each command a sequence number. This class stores the replies
+ * in the log, answers retries from them, and expires sessions whose clients have gone silent (M5 to
+ * M7).
  *
- * <p>Invariant: a command's records and its reply are in the same batch, and so are committed atomically.
+ * <p>Invariant: a command's records and its reply are in the same batch, and so are committed
+ * atomically.
  */
 final class SessionCommandProcessor {
   static final int MAX_SESSIONS = 10_000;
@@ -31,8 +35,9 @@ final class SessionCommandProcessor {
   private static final int MAX_KEPT_BYTES = 4 << 20;
 
   /**
- * Unacknowledged replies of one session are also limited to the memory limit divided by this, because state machines and locks need the same memory.
- */
+   * Unacknowledged replies of one session are also limited to the memory limit divided by this,
+   * because state machines and locks need the same memory.
+   */
   private static final int KEPT_FRACTION = 256;
 
   /** A client's requests under way, and a repetition of each. */
@@ -251,7 +256,10 @@ final class SessionCommandProcessor {
     return replies;
   }
 
-  /** The log would refuse the batch again and again, with the commands of others in it. */
+  /**
+   * Throws if a command's records and reply do not fit into a batch. The log would reject that
+   * batch on every retry, together with other clients' commands.
+   */
   private void requireRoom(int replyBytes) {
     int bytes = log.openBytes() + replyBytes;
     if (bytes > applier.maxBytes() / 3 * 4) {

@@ -24,9 +24,13 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Keeps the in-memory {@link ReplicatedState} of a state machine or journal partition up to date on one replica, so that the replica can take over without first replaying the log.
+ * Keeps the in-memory {@link ReplicatedState} of a state machine or journal partition up to date on
+ * one replica, so that the replica can take over without first replaying the log.
  *
- * <p>Despite its name, it runs on the leader too. In both roles it applies committed records ({@link LogApplier}) and serves queries ({@link StandbyReadQueue}). While its replica leads, it also runs commands ({@link StandbyLeader}). All I/O is returned as effects to the enclosing actor. The exact rules are M1 to M11 in docs/internals/protocol.md.
+ * <p>Despite its name, it runs on the leader too. In both roles it applies committed records
+ * ({@link LogApplier}) and serves queries ({@link StandbyReadQueue}). While its replica leads, it
+ * also runs commands ({@link StandbyLeader}). All I/O is returned as effects to the enclosing
+ * actor. The exact rules are M1 to M11 in docs/internals/protocol.md.
  */
 public final class Standby implements CoordinatorCore {
   private static final int LEADER_TICK_MS = 50;
@@ -38,8 +42,10 @@ public final class Standby implements CoordinatorCore {
   private static final long REPEAT_LIMIT_NANOS = 10_000_000_000L;
 
   /**
- * The tick interval at the start of an epoch, for quick retries while the local replica has not yet learned of that epoch. The interval then grows, because the retries of hundreds of standbys would keep their replicas from starting.
- */
+   * The tick interval at the start of an epoch, for quick retries while the local replica has not
+   * yet learned of that epoch. The interval then grows, because the retries of hundreds of standbys
+   * would keep their replicas from starting.
+   */
   private static final int FAST_TICK_MS = 10;
 
   private static final long SECOND = 1_000_000_000;

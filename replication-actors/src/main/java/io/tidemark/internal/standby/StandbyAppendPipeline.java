@@ -20,9 +20,13 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * Sends the record batches of a replicated state's leader to the local partition replica, and reports the results in order. On a network with long round trips, waiting for each commit would add latency, so {@code RoundPacer} may allow several appends in flight (M25).
+ * Sends the record batches of a replicated state's leader to the local partition replica, and
+ * reports the results in order. On a network with long round trips, waiting for each commit would
+ * add latency, so {@code RoundPacer} may allow several appends in flight (M25).
  *
- * <p>Invariant: an append that is sent behind another one states its expected offset. If the replica has rejected the earlier append, it therefore also rejects the later one, whose records depend on it (M1).
+ * <p>Invariant: an append that is sent behind another one states its expected offset. If the
+ * replica has rejected the earlier append, it therefore also rejects the later one, whose records
+ * depend on it (M1).
  */
 final class StandbyAppendPipeline {
   static final int RETRY_BACKOFF_MS = 5;
@@ -153,8 +157,11 @@ final class StandbyAppendPipeline {
   }
 
   /**
- * Measures the network round trip, to find out whether pipelining would help. Append times also depend on disks and batch sizes, so this times a leadership check instead. The request names the epoch, which marks it as a probe for which no slow follower is removed from the ISR. Call this at each tick.
- */
+   * Measures the network round trip, to find out whether pipelining would help. Append times also
+   * depend on disks and batch sizes, so this times a leadership check instead. The request names
+   * the epoch, which marks it as a probe for which no slow follower is removed from the ISR. Call
+   * this at each tick.
+   */
   void probe() {
     if (hasOverlapped && !isProbing && pacer.isFar()) {
       hasOverlapped = false;

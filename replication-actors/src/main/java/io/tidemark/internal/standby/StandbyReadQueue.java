@@ -24,11 +24,16 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Delays queries on one replica of a replicated state until the replica is recent enough to answer them.
+ * Delays queries on one replica of a replicated state until the replica is recent enough to answer
+ * them.
  *
- * <p>For a linearizable read, it asks the leader for the latest committed offset, and waits until the log is applied that far. Reads share such a request, which is called a round. A local read waits only for the offset that its client names (M8, M9). Watches, which are queries that wait for a change, use a separate instance so that they cannot starve other reads.
+ * <p>For a linearizable read, it asks the leader for the latest committed offset, and waits until
+ * the log is applied that far. Reads share such a request, which is called a round. A local read
+ * waits only for the offset that its client names (M8, M9). Watches, which are queries that wait
+ * for a change, use a separate instance so that they cannot starve other reads.
  *
- * <p>Invariant: a read uses only a round that began after the read arrived. An earlier round could miss an acknowledged write.
+ * <p>Invariant: a read uses only a round that began after the read arrived. An earlier round could
+ * miss an acknowledged write.
  */
 final class StandbyReadQueue {
   /** Above the limit for new watches, so that those of a failed node find room. */
@@ -41,8 +46,9 @@ final class StandbyReadQueue {
   private static final long QUERY_TIMEOUT_NANOS = 30_000_000_000L;
 
   /**
- * The most unanswered queries of one request. If more state machines were loaded at once, they could be passivated again before a response has room for their results.
- */
+   * The most unanswered queries of one request. If more state machines were loaded at once, they
+   * could be passivated again before a response has room for their results.
+   */
   private static final int MAX_LOADING = 64;
 
   /** After this wait, a local read asks the leader whether its position exists. */
@@ -225,7 +231,8 @@ final class StandbyReadQueue {
     } else {
       finish(
           read,
-          SessionResponse.of(applier.applied(), LengthPrefixedList.fitting(first, applier.maxBytes())));
+          SessionResponse.of(
+              applier.applied(), LengthPrefixedList.fitting(first, applier.maxBytes())));
     }
   }
 

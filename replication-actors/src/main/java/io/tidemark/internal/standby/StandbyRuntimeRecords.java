@@ -8,7 +8,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Defines and applies the bookkeeping records that share a partition's log with the records of a state machine or the journal. They store what must survive a failover besides the state itself: client sessions, the code version that all replicas have reached, and the {@link RevisionMapping}. Their keys begin with two zero bytes and a letter, which keeps them apart from the state's own keys.
+ * Defines and applies the bookkeeping records that share a partition's log with the records of a
+ * state machine or the journal. They store what must survive a failover besides the state itself:
+ * client sessions, the code version that all replicas have reached, and the {@link
+ * RevisionMapping}. Their keys begin with two zero bytes and a letter, which keeps them apart from
+ * the state's own keys.
  */
 public final class StandbyRuntimeRecords {
   private static final byte MARKER = 'l';

@@ -12,9 +12,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Decides which {@code Standby} instances run on a node. Each maintains the in-memory state of one local replica of a state machine or journal topic that the node has initialized.
+ * Decides which {@code Standby} instances run on a node. Each maintains the in-memory state of one
+ * local replica of a state machine or journal topic that the node has initialized.
  *
- * <p>It passes on only the metadata changes that concern an instance, because the instance's mailbox grows while an application handler blocks. It also tracks which instances have caught up with their logs, so that the controller can prefer them as leaders.
+ * <p>It passes on only the metadata changes that concern an instance, because the instance's
+ * mailbox grows while an application handler blocks. It also tracks which instances have caught up
+ * with their logs, so that the controller can prefer them as leaders.
  */
 public final class StandbySet {
   private static final long LOADED_NANOS = 3_000_000_000L;
@@ -48,13 +51,17 @@ public final class StandbySet {
     MetadataImage before = image;
     image = newer.nextOffset() < image.nextOffset() ? image : newer;
     boolean hasNewRoutes = !running.isEmpty() && !routesIn(before).equals(routesIn(image));
-    List<PartitionId> stopped = running.keySet().stream().filter(partitionId -> !isHere(partitionId)).toList();
+    List<PartitionId> stopped =
+        running.keySet().stream().filter(partitionId -> !isHere(partitionId)).toList();
     stopped.forEach(running::remove);
     stopped.forEach(loadedUntil::remove);
     List<PartitionId> told =
         topics.stream()
             .flatMap(topic -> image.partitionsOf(topic).stream())
-            .filter(partitionId -> isHere(partitionId) && (hasNews(partitionId) || (hasNewRoutes && sendsMessages(partitionId))))
+            .filter(
+                partitionId ->
+                    isHere(partitionId)
+                        && (hasNews(partitionId) || (hasNewRoutes && sendsMessages(partitionId))))
             .toList();
     told.forEach(partitionId -> running.put(partitionId, image));
     return new Changes(stopped, told);
@@ -65,7 +72,10 @@ public final class StandbySet {
     Map<PartitionId, Integer> epochs = new HashMap<>();
     for (String topic : image.hostings().keySet()) {
       if (TopicName.isOfMachines(topic)) {
-        image.partitionsOf(topic).forEach(partitionId -> epochs.put(partitionId, image.partition(partitionId).leaderEpoch()));
+        image
+            .partitionsOf(topic)
+            .forEach(
+                partitionId -> epochs.put(partitionId, image.partition(partitionId).leaderEpoch()));
       }
     }
     return epochs;
@@ -107,7 +117,9 @@ public final class StandbySet {
 
   /** The partitions whose standbys could lead at once. */
   public List<PartitionId> loaded(long now) {
-    return running.keySet().stream().filter(partitionId -> loadedUntil.getOrDefault(partitionId, now) > now).toList();
+    return running.keySet().stream()
+        .filter(partitionId -> loadedUntil.getOrDefault(partitionId, now) > now)
+        .toList();
   }
 
   /** The newest metadata. */

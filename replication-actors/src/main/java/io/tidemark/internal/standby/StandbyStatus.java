@@ -3,7 +3,8 @@ package io.tidemark.internal.standby;
 import io.tidemark.internal.protocol.PartitionId;
 
 /**
- * A monitoring snapshot of the in-memory state on one replica of a state machine or journal partition.
+ * A monitoring snapshot of the in-memory state on one replica of a state machine or journal
+ * partition.
  *
  * @param leads whether it runs commands
  * @param loaded whether it could lead at once

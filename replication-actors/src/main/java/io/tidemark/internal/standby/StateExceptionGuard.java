@@ -8,14 +8,16 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * Wraps clients' commands and queries to a {@link ReplicatedState}, so that an exception fails only the request that caused it.
+ * Wraps clients' commands and queries to a {@link ReplicatedState}, so that an exception fails only
+ * the request that caused it.
  *
- * <p>A command may throw after it has appended records, so the leader must drop its uncommitted changes and start again, and clients retry their commands. This class remembers the failed command and answers its retry with an error. Otherwise that command would restart the leader again and again.
+ * <p>A command may throw after it has appended records, so the leader must drop its uncommitted
+ * changes and start again, and clients retry their commands. This class remembers the failed
+ * command and answers its retry with an error. Otherwise that command would restart the leader
+ * again and again.
  */
 final class StateExceptionGuard {
-  /**
- * How many failed commands are remembered. A forgotten command merely throws once more.
- */
+  /** How many failed commands are remembered. A forgotten command merely throws once more. */
   private static final int MAX_FAILED = 1_000;
 
   private record Command(long session, long number) {}
@@ -67,10 +69,10 @@ final class StateExceptionGuard {
   void runQuery(Consumer<ByteBuffer> answer, Consumer<Consumer<ByteBuffer>> step) {
     boolean[] isAnswered = {false};
     Consumer<ByteBuffer> once =
-        it -> {
+        result -> {
           if (!isAnswered[0]) {
             isAnswered[0] = true;
-            answer.accept(it);
+            answer.accept(result);
           }
         };
     try {

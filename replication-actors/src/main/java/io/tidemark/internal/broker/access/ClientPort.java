@@ -8,7 +8,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * A network listener for clients of another protocol, such as Kafka's. Implementations live in optional modules, and this interface lets a node start them without depending on those modules.
+ * A network listener for clients of another protocol, such as Kafka's. Implementations live in
+ * optional modules, and this interface lets a node start them without depending on those modules.
  */
 public interface ClientPort extends AutoCloseable {
 

@@ -227,7 +227,8 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
         .onMessage(WrappedControllerResponse.class, this::onControllerResponse)
         .onMessage(ReplicaNotice.class, this::onNotice)
         .onMessage(
-            LogFileEffectExecutor.Ended.class, it -> logFileExecutor.ended(it).map(this::run).orElse(this))
+            LogFileEffectExecutor.Ended.class,
+            it -> logFileExecutor.ended(it).map(this::run).orElse(this))
         .onMessage(BrokerMessage.FetchRange.class, this::onFetchRange)
         .onMessage(BrokerMessage.RangeFetched.class, this::onRangeFetched)
         .onMessage(

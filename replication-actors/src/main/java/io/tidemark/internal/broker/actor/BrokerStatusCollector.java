@@ -9,7 +9,9 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Collects what the broker's actor needs only for monitoring: recent log lines, the current controller and voters, and the number of truncated records. Keeping these parts of {@link BrokerStatus} here keeps them out of the broker's decision logic.
+ * Collects what the broker's actor needs only for monitoring: recent log lines, the current
+ * controller and voters, and the number of truncated records. Keeping these parts of {@link
+ * BrokerStatus} here keeps them out of the broker's decision logic.
  */
 final class BrokerStatusCollector {
   private static final int MAX_NOTICES = 50;

@@ -48,7 +48,9 @@ import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Implements {@link BrokerApi}, through which network listeners and management code reach the broker in their own process. It authorizes each request and forwards it to the partition's replica or to the broker's actor.
+ * Implements {@link BrokerApi}, through which network listeners and management code reach the
+ * broker in their own process. It authorizes each request and forwards it to the partition's
+ * replica or to the broker's actor.
  */
 public final class LocalBroker implements BrokerApi {
   private static final Logger LOG = LoggerFactory.getLogger(NodeLoggerNames.BROKER);
@@ -148,8 +150,8 @@ public final class LocalBroker implements BrokerApi {
   }
 
   /**
- * Catches exceptions from the caller's callback, which would otherwise stop the responding actor.
- */
+   * Catches exceptions from the caller's callback, which would otherwise stop the responding actor.
+   */
   private static <T> Consumer<T> guarded(Consumer<T> answer) {
     return response -> {
       try {

@@ -26,7 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repairs, quarantines and deletes log files as the broker's decision logic requests, and exchanges lost batches with other brokers. The file operations run in the background so that they cannot delay heartbeats, and their results return to the broker's actor as messages. A log is moved or deleted only after its replica has stopped.
+ * Repairs, quarantines and deletes log files as the broker's decision logic requests, and exchanges
+ * lost batches with other brokers. The file operations run in the background so that they cannot
+ * delay heartbeats, and their results return to the broker's actor as messages. A log is moved or
+ * deleted only after its replica has stopped.
  */
 final class LogFileEffectExecutor {
   private static final Logger LOG = LoggerFactory.getLogger(NodeLoggerNames.BROKER);

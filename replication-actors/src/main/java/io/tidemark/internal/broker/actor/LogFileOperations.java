@@ -10,7 +10,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 
 /**
- * The file operations with which a broker repairs and deletes partition logs, or quarantines a corrupt log by moving it to a separate folder. They run on background threads, so that a hanging disk cannot block the broker's actor.
+ * The file operations with which a broker repairs and deletes partition logs, or quarantines a
+ * corrupt log by moving it to a separate folder. They run on background threads, so that a hanging
+ * disk cannot block the broker's actor.
  */
 public interface LogFileOperations {
   /** See {@code BrokerEffect.RepairLog}. Never fails. */
@@ -23,7 +25,9 @@ public interface LogFileOperations {
   /** Returns whether compaction may have removed the range's first batch. Does not block. */
   boolean hasCleaned(PartitionId partition, MissingRange range);
 
-  /** Moves the log of a stopped replica to a quarantine folder; it then starts with an empty one. */
+  /**
+   * Moves the log of a stopped replica to a quarantine folder; it then starts with an empty one.
+   */
   CompletionStage<Void> quarantine(PartitionId partition);
 
   /** Deletes the log of a stopped replica, with its snapshots and folders. */

@@ -36,7 +36,10 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
- * Provides the timers, messaging and background threads for a {@link CoordinatorCore}, which makes the decisions but performs no I/O. A broker has one such actor for all its group and transaction coordinators, and one for each local replica of a state machine or journal partition. After a restart, the new core rebuilds its state from the partitions' logs.
+ * Provides the timers, messaging and background threads for a {@link CoordinatorCore}, which makes
+ * the decisions but performs no I/O. A broker has one such actor for all its group and transaction
+ * coordinators, and one for each local replica of a state machine or journal partition. After a
+ * restart, the new core rebuilds its state from the partitions' logs.
  */
 public final class CoordinatorRuntimeActor
     extends AbstractBehavior<CoordinatorRuntimeActor.Command> {

@@ -11,14 +11,17 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 
 /**
- * A bounded queue of client requests for the actor that runs one replica of a state machine or journal partition. An application's command handler can block that actor, and an ordinary mailbox would then grow until the heap is full. This queue rejects excess requests with a retriable error instead. It is thread-safe.
+ * A bounded queue of client requests for the actor that runs one replica of a state machine or
+ * journal partition. An application's command handler can block that actor, and an ordinary mailbox
+ * would then grow until the heap is full. This queue rejects excess requests with a retriable error
+ * instead. It is thread-safe.
  */
 public final class StandbyInbox {
   private static final long MAX_BYTES = 32 << 20;
 
   /**
- * Accepted even when memory is full, because the requests that would free it must get through.
- */
+   * Accepted even when memory is full, because the requests that would free it must get through.
+   */
   private static final long MIN_BYTES = 1 << 20;
 
   /** What a request counts besides its calls. */

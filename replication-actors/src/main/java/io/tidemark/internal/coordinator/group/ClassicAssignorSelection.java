@@ -9,7 +9,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Chooses the partition assignor for a group that uses Kafka's classic (JoinGroup and SyncGroup) protocol. Members may be configured with different assignors, so each votes for its favourite among those that all members support.
+ * Chooses the partition assignor for a group that uses Kafka's classic (JoinGroup and SyncGroup)
+ * protocol. Members may be configured with different assignors, so each votes for its favourite
+ * among those that all members support.
  */
 final class ClassicAssignorSelection {
   private ClassicAssignorSelection() {}

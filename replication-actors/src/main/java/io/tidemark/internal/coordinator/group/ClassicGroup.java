@@ -20,9 +20,13 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Runs the rebalances for those members of one group that use Kafka's classic (JoinGroup and SyncGroup) protocol, such as consumers, Kafka Connect and Kafka Streams.
+ * Runs the rebalances for those members of one group that use Kafka's classic (JoinGroup and
+ * SyncGroup) protocol, such as consumers, Kafka Connect and Kafka Streams.
  *
- * <p>When the membership changes, all members must join again (PREPARING_REBALANCE). One of them, the group leader, then computes the assignments (COMPLETING_REBALANCE), which the coordinator distributes as opaque bytes (STABLE). If the group also has members of other protocols, which the group leader cannot see, the coordinator computes the assignments instead.
+ * <p>When the membership changes, all members must join again (PREPARING_REBALANCE). One of them,
+ * the group leader, then computes the assignments (COMPLETING_REBALANCE), which the coordinator
+ * distributes as opaque bytes (STABLE). If the group also has members of other protocols, which the
+ * group leader cannot see, the coordinator computes the assignments instead.
  *
  * <p>Invariant: a generation is in the log before a member learns of it, and has one assignment.
  */
@@ -233,7 +237,8 @@ final class ClassicGroup {
 
   private void assign(Map<String, ByteBuffer> assignments) {
     members.forEach(
-        it -> it.assignment = assignments.getOrDefault(it.id(), ClassicMember.NO_ASSIGNMENT));
+        member ->
+            member.assignment = assignments.getOrDefault(member.id(), ClassicMember.NO_ASSIGNMENT));
   }
 
   private Joined joined(ClassicMember member) {
@@ -276,7 +281,8 @@ final class ClassicGroup {
   /** An operator may name a static member by its instance alone. */
   GroupResponse leave(String memberId, long now) {
     Failed unknownMember = rejectUnknownMember(memberId);
-    if (unknownMember == UNKNOWN || (unknownMember == FENCED && !ClassicMemberIds.isInstance(memberId))) {
+    if (unknownMember == UNKNOWN
+        || (unknownMember == FENCED && !ClassicMemberIds.isInstance(memberId))) {
       return unknownMember;
     }
     remove(List.of(find(memberId)), now);
@@ -299,8 +305,9 @@ final class ClassicGroup {
   }
 
   /**
- * Returns whether the assignments require a rebalance. That waits until all members have synced, because a member would otherwise never learn what to revoke.
- */
+   * Returns whether the assignments require a rebalance. That waits until all members have synced,
+   * because a member would otherwise never learn what to revoke.
+   */
   private boolean isAssignmentOutdated() {
     return state == GroupState.STABLE
         && members.stream().allMatch(it -> it.hasSynced)

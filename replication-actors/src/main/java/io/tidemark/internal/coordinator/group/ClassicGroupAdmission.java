@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Validates Kafka's JoinGroup and SyncGroup requests before they change a group. It rejects a member that has no protocol in common with the others or an invalid session timeout, and requests that would exceed the group's size limits.
+ * Validates Kafka's JoinGroup and SyncGroup requests before they change a group. It rejects a
+ * member that has no protocol in common with the others or an invalid session timeout, and requests
+ * that would exceed the group's size limits.
  */
 final class ClassicGroupAdmission {
   private static final int MAX_PROTOCOLS = 32;

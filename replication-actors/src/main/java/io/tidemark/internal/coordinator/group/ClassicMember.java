@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The coordinator's state for one member of Kafka's classic group protocol: its subscription, assignment and session deadline, and the JoinGroup or SyncGroup response that it awaits during a rebalance.
+ * The coordinator's state for one member of Kafka's classic group protocol: its subscription,
+ * assignment and session deadline, and the JoinGroup or SyncGroup response that it awaits during a
+ * rebalance.
  */
 final class ClassicMember {
   static final Failed REJOIN =

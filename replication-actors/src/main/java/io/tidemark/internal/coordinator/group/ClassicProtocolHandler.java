@@ -20,7 +20,9 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Handles the join, sync, heartbeat and leave requests of Kafka's classic group protocol at a group coordinator. It finds or creates the group, checks the size limits and conflicts with members of other protocols, and leaves the rebalance itself to {@link ClassicGroup}.
+ * Handles the join, sync, heartbeat and leave requests of Kafka's classic group protocol at a group
+ * coordinator. It finds or creates the group, checks the size limits and conflicts with members of
+ * other protocols, and leaves the rebalance itself to {@link ClassicGroup}.
  */
 final class ClassicProtocolHandler {
   private static final int MAX_RESERVED_IDS = 10_000;

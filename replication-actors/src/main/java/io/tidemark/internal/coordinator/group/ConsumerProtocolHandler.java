@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Handles the heartbeats with which Kafka consumers join a group, receive assignments and leave when they use {@code group.protocol=consumer} (KIP-848). The coordinator assigns their partitions in the same way as for Tidemark's own consumers. {@link ConsumerProtocolMember} adds the member epochs that Kafka's protocol requires.
+ * Handles the heartbeats with which Kafka consumers join a group, receive assignments and leave
+ * when they use {@code group.protocol=consumer} (KIP-848). The coordinator assigns their partitions
+ * in the same way as for Tidemark's own consumers. {@link ConsumerProtocolMember} adds the member
+ * epochs that Kafka's protocol requires.
  */
 final class ConsumerProtocolHandler {
   private static final List<String> ASSIGNORS = List.of("", Group.UNIFORM, Group.RANGE);

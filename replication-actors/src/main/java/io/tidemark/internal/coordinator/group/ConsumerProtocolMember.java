@@ -14,9 +14,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Tracks the member epoch and partitions of one Kafka consumer that uses {@code group.protocol=consumer} (KIP-848), so that the coordinator can reject offset commits that are based on an outdated assignment.
+ * Tracks the member epoch and partitions of one Kafka consumer that uses {@code
+ * group.protocol=consumer} (KIP-848), so that the coordinator can reject offset commits that are
+ * based on an outdated assignment.
  *
- * <p>Invariant: the epoch increases whenever the consumer gets a new assignment or revokes a partition. The epoch in a commit therefore identifies the assignment under which the records were read.
+ * <p>Invariant: the epoch increases whenever the consumer gets a new assignment or revokes a
+ * partition. The epoch in a commit therefore identifies the assignment under which the records were
+ * read.
  */
 final class ConsumerProtocolMember {
   private static final long NANOS_PER_MS = 1_000_000;

@@ -21,11 +21,15 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 
 /**
- * The members, partition assignments and committed offsets of one consumer group at its coordinator.
+ * The members, partition assignments and committed offsets of one consumer group at its
+ * coordinator.
  *
- * <p>Rebalancing is incremental. {@link #plan} computes a target assignment, and {@link #settle} moves towards it as partitions become free, so members keep reading the partitions that do not move.
+ * <p>Rebalancing is incremental. {@link #plan} computes a target assignment, and {@link #settle}
+ * moves towards it as partitions become free, so members keep reading the partitions that do not
+ * move.
  *
- * <p>Invariant: a partition is held by at most one member. Its next owner gets it only after the current owner has revoked it or was removed.
+ * <p>Invariant: a partition is held by at most one member. Its next owner gets it only after the
+ * current owner has revoked it or was removed.
  */
 final class Group {
   /** Kafka's names for the coordinator's two ways to assign; see {@link PartitionAssignor}. */
@@ -36,11 +40,11 @@ final class Group {
   private static final long NANOS_PER_MS = 1_000_000;
 
   /**
-   * A member that gets its partitions from the coordinator: a native consumer, one of KIP-848, or
-   * the proxy of a classic one.
+   * A member whose partitions the coordinator assigns: a native consumer (Tidemark's own client), a
+   * KIP-848 consumer, or a proxy that stands in for a consumer of the classic protocol.
    */
   static final class Member {
-    /** The IDs of proxies begin so. */
+    /** The prefix of the member IDs of proxies. */
     static final String PROXY = "classic#";
 
     final String id;
@@ -70,7 +74,7 @@ final class Group {
     long commitSequence;
     long deadline;
 
-    /** −1 until it is needed. Each join adds up those of all members. */
+    /** The cached size, or −1. It is cached because every join sums the sizes of all members. */
     private int bytes = -1;
 
     private Member(String id, long joined, List<String> topics, int sessionTimeoutMs) {
@@ -326,7 +330,7 @@ final class Group {
     Map<List<String>, List<String>> distinct = new HashMap<>();
     List<String> last = List.of();
     for (Member member : members.values()) {
-      // Equal lists become the same one, which the next plans compare at once.
+      // Share one instance among equal subscriptions, so that later comparisons are fast.
       last = last.equals(member.topics) ? last : distinct.computeIfAbsent(member.topics, it -> it);
       member.topics = last;
       subscriptions.put(member.id, member.topics);
@@ -364,7 +368,8 @@ final class Group {
     for (Member member : members.values()) {
       given |= member.consumer != null && !member.isSettled() && releaseUnread(member);
     }
-    // A new reader must wait until it is known where to start.
+    // A partition with offsets in an open transaction gets no new owner, because the transaction's
+    // outcome decides where that owner starts reading.
     Set<PartitionId> unstable = pending.partitions();
     for (Member member : members.values()) {
       if (member.isSettled() && member.held.equals(member.sentAssignment)) {

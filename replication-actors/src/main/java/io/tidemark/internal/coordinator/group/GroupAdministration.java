@@ -48,9 +48,11 @@ final class GroupAdministration {
         group.members.values().stream()
             .filter(it -> it.consumer != null)
             .map(
-                it ->
+                member ->
                     new DescribedConsumer(
-                        it.consumer.membership, it.consumer.epoch(), List.copyOf(it.target)))
+                        member.consumer.membership,
+                        member.consumer.epoch(),
+                        List.copyOf(member.target)))
             .toList(),
         group.consumerEpoch());
   }
@@ -74,8 +76,9 @@ final class GroupAdministration {
   }
 
   /**
- * Returns whether the group has offsets in existing topics. Offsets in deleted topics prevent no duplicates, and clients cannot remove them by name.
- */
+   * Returns whether the group has offsets in existing topics. Offsets in deleted topics prevent no
+   * duplicates, and clients cannot remove them by name.
+   */
   private boolean hasLiveOffsets(Group group) {
     Set<UUID> read =
         group.offsets.keySet().stream().map(PartitionId::topicId).collect(Collectors.toSet());

@@ -20,7 +20,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Coordinates the consumer groups whose IDs map to one partition of the internal groups topic. It dispatches each request to the handler for its protocol, and rebuilds the groups from the partition's records after a failover. The enclosing {@link Coordinator} takes care of writing and committing those records.
+ * Coordinates the consumer groups whose IDs map to one partition of the internal groups topic. It
+ * dispatches each request to the handler for its protocol, and rebuilds the groups from the
+ * partition's records after a failover. The enclosing {@link Coordinator} takes care of writing and
+ * committing those records.
  */
 public final class GroupCoordinator
     implements CoordinatorShard<GroupRequest, GroupResponse, GroupRecord> {

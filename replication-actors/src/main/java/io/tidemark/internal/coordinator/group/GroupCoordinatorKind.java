@@ -20,7 +20,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Tells a broker's coordinator runtime how to run {@link GroupCoordinator}: which internal topic stores the consumer groups, which partition handles a request, and how records are encoded.
+ * Tells a broker's coordinator runtime how to run {@link GroupCoordinator}: which internal topic
+ * stores the consumer groups, which partition handles a request, and how records are encoded.
  */
 public record GroupCoordinatorKind(GroupSettings settings)
     implements CoordinatorKind<GroupRequest, GroupResponse, GroupRecord> {

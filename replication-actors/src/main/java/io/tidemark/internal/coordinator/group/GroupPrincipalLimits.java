@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Limits how many consumer groups each principal (authenticated user) can create at a coordinator, so that one user cannot lock the others out. Each group's creator is written to the log, so the counts survive a failover. {@link PrincipalLimits} defines the limit.
+ * Limits how many consumer groups each principal (authenticated user) can create at a coordinator,
+ * so that one user cannot lock the others out. Each group's creator is written to the log, so the
+ * counts survive a failover. {@link PrincipalLimits} defines the limit.
  */
 final class GroupPrincipalLimits {
   private final int epoch;
@@ -56,7 +58,8 @@ final class GroupPrincipalLimits {
       return;
     }
     if (signed.request() instanceof GroupRequest.CommitInTransaction) {
-      // It would create its group only later, and any number of such requests may wait.
+      // Create the group now. This request would create it only after a verification, so many
+      // concurrent requests could otherwise pass the limit.
       groups.keep(groups.find(id));
     }
     execute.run();

@@ -36,9 +36,13 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /**
- * Holds all consumer groups of one group coordinator, enforces their size limits, and expires silent members and unused groups. It also handles offset commits and the heartbeats of Tidemark's own consumers. The handlers for Kafka's group protocols work on the same groups through this class.
+ * Holds all consumer groups of one group coordinator, enforces their size limits, and expires
+ * silent members and unused groups. It also handles offset commits and the heartbeats of Tidemark's
+ * own consumers. The handlers for Kafka's group protocols work on the same groups through this
+ * class.
  *
- * <p>Each change takes effect in memory at once and is queued for the coordinator's log. The enclosing {@code Coordinator} delays responses until the change is committed.
+ * <p>Each change takes effect in memory at once and is queued for the coordinator's log. The
+ * enclosing {@code Coordinator} delays responses until the change is committed.
  */
 final class GroupRegistry {
   /** A group without members and offsets is shown for so long, as in Kafka. */
@@ -46,9 +50,7 @@ final class GroupRegistry {
 
   private static final int GROUP_BYTES = 1 << 10;
 
-  /**
- * The estimated heap size of members and offsets, as a multiple of their size in the log.
- */
+  /** The estimated heap size of members and offsets, as a multiple of their size in the log. */
   private static final int HEAP_RATIO = 3;
 
   private final int epoch;
@@ -126,11 +128,11 @@ final class GroupRegistry {
     return HEAP_RATIO
         * groups.values().stream()
             .mapToLong(
-                it ->
-                    emptyBytes(it)
-                        + it.membershipBytes()
-                        + it.assignmentBytes()
-                        + it.offsetBytesWith(List.of()))
+                group ->
+                    emptyBytes(group)
+                        + group.membershipBytes()
+                        + group.assignmentBytes()
+                        + group.offsetBytesWith(List.of()))
             .sum();
   }
 
@@ -158,8 +160,9 @@ final class GroupRegistry {
   }
 
   /**
- * Reserves heap for a group whose records grow by this many bytes. Returns the rejection, or null on success.
- */
+   * Reserves heap for a group whose records grow by this many bytes. Returns the rejection, or null
+   * on success.
+   */
   Failed reserve(long bytes) {
     String refusal = log.reserve(HEAP_RATIO * bytes);
     return refusal == null ? null : new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, refusal);

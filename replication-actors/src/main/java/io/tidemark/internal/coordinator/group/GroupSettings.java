@@ -25,7 +25,10 @@ public record GroupSettings(
 
   private static final long SEVEN_DAYS_MS = 7 * 24 * 3_600_000L;
 
-  /** Of all subscriptions of a group, because one answer brings them to a classic leader. */
+  /**
+   * The limit for all subscriptions of a group, which a classic group leader receives in one
+   * response.
+   */
   static final int MAX_GROUP_BYTES = 30 << 20;
 
   /** With these limits, a member with 10,000 partitions fits into one batch. */

@@ -8,7 +8,10 @@ import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
 import io.tidemark.internal.protocol.group.GroupResponse.Failed;
 
 /**
- * Rejects offset commits from consumers whose group membership is outdated, so that they cannot overwrite the progress of a partition's new owner. A member that uses Tidemark's own client may commit only the partitions that it holds. As in Kafka, a Kafka consumer may commit any partition in its current generation or member epoch.
+ * Rejects offset commits from consumers whose group membership is outdated, so that they cannot
+ * overwrite the progress of a partition's new owner. A member that uses Tidemark's own client may
+ * commit only the partitions that it holds. As in Kafka, a Kafka consumer may commit any partition
+ * in its current generation or member epoch.
  */
 final class OffsetCommitFencing {
   private OffsetCommitFencing() {}

@@ -14,7 +14,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Holds the consumer offsets that open transactions have written for one group. They become the group's committed offsets if their transaction commits, and are dropped if it aborts. Of two offsets for one partition, the one written later wins, regardless of which transaction ends first.
+ * Holds the consumer offsets that open transactions have written for one group. They become the
+ * group's committed offsets if their transaction commits, and are dropped if it aborts. Of two
+ * offsets for one partition, the one written later wins, regardless of which transaction ends
+ * first.
  */
 final class PendingTransactionalOffsets {
   /** By producer ID, with the latest commit last. */

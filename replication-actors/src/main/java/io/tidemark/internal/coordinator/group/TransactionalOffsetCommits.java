@@ -23,11 +23,16 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Handles, at the group coordinator, offset commits that are part of a producer's transaction (KIP-447).
+ * Handles, at the group coordinator, offset commits that are part of a producer's transaction
+ * (KIP-447).
  *
- * <p>Such offsets stay pending until a commit or abort marker arrives. To be sure that one will, this class first has the transaction coordinator register or verify this partition of the groups topic as part of the transaction.
+ * <p>Such offsets stay pending until a commit or abort marker arrives. To be sure that one will,
+ * this class first has the transaction coordinator register or verify this partition of the groups
+ * topic as part of the transaction.
  *
- * <p>Invariant: that confirmation counts only if no marker for the producer has arrived since it was requested. Otherwise the transaction may already be over, and the offsets would stay pending forever.
+ * <p>Invariant: that confirmation counts only if no marker for the producer has arrived since it
+ * was requested. Otherwise the transaction may already be over, and the offsets would stay pending
+ * forever.
  */
 final class TransactionalOffsetCommits {
 
@@ -155,9 +160,11 @@ final class TransactionalOffsetCommits {
   GroupResponse describe() {
     Map<Long, ActiveProducer> open = new TreeMap<>();
     for (Group group : waiting()) {
-      for (Pending it : group.pending.all()) {
-        long id = it.producerId();
-        open.put(id, new ActiveProducer(id, it.producerEpoch(), -1, it.coordinatorEpoch(), id));
+      for (Pending pending : group.pending.all()) {
+        long id = pending.producerId();
+        open.put(
+            id,
+            new ActiveProducer(id, pending.producerEpoch(), -1, pending.coordinatorEpoch(), id));
       }
     }
     return new GroupResponse.ProducersDescribed(ErrorCode.NONE, List.copyOf(open.values()));
@@ -172,14 +179,17 @@ final class TransactionalOffsetCommits {
     Map<Held, Long> before = reportAt;
     reportAt = new HashMap<>();
     for (Group group : waiting()) {
-      for (Pending it : group.pending.all()) {
-        Held held = new Held(group.id, it.producerId(), it.producerEpoch(), it.transaction());
+      for (Pending pending : group.pending.all()) {
+        Held held =
+            new Held(
+                group.id, pending.producerId(), pending.producerEpoch(), pending.transaction());
         long due = before.getOrDefault(held, now + HANGING_NANOS);
         reportAt.put(held, now < due ? due : now + HANGING_NANOS);
         if (now >= due) {
           log.warn(
               "Offsets of producer %s have waited for their transaction for over 20 minutes, and block group '%.300s'; end it with: kafka-transactions abort --topic %s --partition %s --start-offset %1$s"
-                  .formatted(it.producerId(), group.id, TopicName.GROUPS, partition.partition()));
+                  .formatted(
+                      pending.producerId(), group.id, TopicName.GROUPS, partition.partition()));
         }
       }
     }

@@ -24,9 +24,13 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Coordinates Kafka-style transactions for the transactional IDs that map to one partition of the internal transactions topic. It passes requests to {@link TransactionRules}, aborts transactions that time out, and completes the decided ones after a failover.
+ * Coordinates Kafka-style transactions for the transactional IDs that map to one partition of the
+ * internal transactions topic. It passes requests to {@link TransactionRules}, aborts transactions
+ * that time out, and completes the decided ones after a failover.
  *
- * <p>A producer's next transaction cannot begin until the commit or abort markers of the previous one are written. Such a request waits here for about half a second before it is rejected, which usually saves the client a backoff and a retry.
+ * <p>A producer's next transaction cannot begin until the commit or abort markers of the previous
+ * one are written. Such a request waits here for about half a second before it is rejected, which
+ * usually saves the client a backoff and a retry.
  */
 public final class TransactionCoordinator
     implements CoordinatorShard<TransactionRequest, TransactionResponse, TransactionRecord> {
@@ -100,7 +104,8 @@ public final class TransactionCoordinator
     store
         .all()
         .values()
-        .forEach(metadata -> metadata.predatesRestore = restore.fences(metadata.current.producerId()));
+        .forEach(
+            metadata -> metadata.predatesRestore = restore.fences(metadata.current.producerId()));
     store.busy().stream().filter(metadata -> metadata.state().isPrepared()).forEach(markers::send);
   }
 
@@ -191,7 +196,10 @@ public final class TransactionCoordinator
     List.copyOf(waiting.keySet()).forEach(this::resume);
   }
 
-  /** An open transaction would block its group and all readers of committed records. */
+  /**
+   * Schedules the abort of transactions whose producers ran on the fenced node. Until their
+   * timeout, they would block consumer groups and read_committed consumers.
+   */
   @Override
   public void nodeFenced(NodeTag node) {
     store.all().values().stream()

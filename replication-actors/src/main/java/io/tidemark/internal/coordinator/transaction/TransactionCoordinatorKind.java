@@ -19,7 +19,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Tells a broker's coordinator runtime how to run {@link TransactionCoordinator}: which internal topic stores the transactions, which partition handles a request, and how records are encoded.
+ * Tells a broker's coordinator runtime how to run {@link TransactionCoordinator}: which internal
+ * topic stores the transactions, which partition handles a request, and how records are encoded.
  */
 public record TransactionCoordinatorKind(CoordinatorSettings settings)
     implements CoordinatorKind<TransactionRequest, TransactionResponse, TransactionRecord> {

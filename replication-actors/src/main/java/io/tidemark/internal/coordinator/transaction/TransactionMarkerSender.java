@@ -15,7 +15,9 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Carries out the second phase of a transaction's two-phase commit. Once the coordinator's decision is committed in its log, this class sends a commit or abort marker to each partition of the transaction, and retries until the partition has confirmed it or was deleted.
+ * Carries out the second phase of a transaction's two-phase commit. Once the coordinator's decision
+ * is committed in its log, this class sends a commit or abort marker to each partition of the
+ * transaction, and retries until the partition has confirmed it or was deleted.
  */
 final class TransactionMarkerSender {
   private final int epoch;
@@ -25,8 +27,9 @@ final class TransactionMarkerSender {
   private final Map<UUID, Integer> partitionCounts = new HashMap<>();
 
   /**
- * Topics that are not yet reflected in the partition counts, or null. The counts are updated only when a transaction needs them.
- */
+   * Topics that are not yet reflected in the partition counts, or null. The counts are updated only
+   * when a transaction needs them.
+   */
   private Collection<TopicIdAndPartitionCount> newerTopics;
 
   /**

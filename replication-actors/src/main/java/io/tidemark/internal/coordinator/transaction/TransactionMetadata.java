@@ -15,7 +15,9 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
- * The transaction coordinator's state for one transactional ID: the producer that owns it, the producer ID and epoch that fence earlier owners, and the status and partitions of its latest transaction.
+ * The transaction coordinator's state for one transactional ID: the producer that owns it, the
+ * producer ID and epoch that fence earlier owners, and the status and partitions of its latest
+ * transaction.
  */
 final class TransactionMetadata {
   /** The last epoch that a client gets. The next one is left for its markers. */
@@ -51,8 +53,9 @@ final class TransactionMetadata {
   boolean predatesRestore;
 
   /**
- * The producer ID and epoch at the time when the owner's node was fenced. Only their transaction is aborted, so a producer that is in fact alive loses at most one.
- */
+   * The producer ID and epoch at the time when the owner's node was fenced. Only their transaction
+   * is aborted, so a producer that is in fact alive loses at most one.
+   */
   private Identity abandoned = Identity.NONE;
 
   private long abandonedUntil;
@@ -102,7 +105,10 @@ final class TransactionMetadata {
     predatesRestore = false;
   }
 
-  /** The rest of the ID and the epoch stay, so no identity is ever given twice. */
+  /**
+   * Replaces the principal that is encoded in the producer ID. The ID's other bits and the epoch
+   * are kept, so no combination of ID and epoch is issued twice.
+   */
   void handTo(int principal) {
     current = new Identity(ProducerIds.of(principal, current.producerId()), current.epoch());
   }

@@ -13,9 +13,12 @@ import io.tidemark.internal.protocol.replica.TransactionResponse;
 import java.util.function.LongSupplier;
 
 /**
- * The state transitions with which the transaction coordinator initializes a producer, adds partitions to a transaction, and commits or aborts it. The rules recognize retries and fence replaced producers (KIP-98, KIP-360, KIP-890).
+ * The state transitions with which the transaction coordinator initializes a producer, adds
+ * partitions to a transaction, and commits or aborts it. The rules recognize retries and fence
+ * replaced producers (KIP-98, KIP-360, KIP-890).
  *
- * <p>Invariants: a decision to commit or abort never changes. A transactional ID's next transaction begins only when all commit or abort markers of the previous one are committed.
+ * <p>Invariants: a decision to commit or abort never changes. A transactional ID's next transaction
+ * begins only when all commit or abort markers of the previous one are committed.
  */
 final class TransactionRules {
   private static final int MAX_OWNER_LENGTH = 249;

@@ -10,7 +10,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Keeps the state of a transaction coordinator's transactional IDs in memory, queues each change for the coordinator's log, and reloads the state after a failover. IDs that were not used for seven days expire.
+ * Keeps the state of a transaction coordinator's transactional IDs in memory, queues each change
+ * for the coordinator's log, and reloads the state after a failover. IDs that were not used for
+ * seven days expire.
  */
 final class TransactionStore {
   private static final long EXPIRY_MS = 7 * 24 * 3_600_000L;

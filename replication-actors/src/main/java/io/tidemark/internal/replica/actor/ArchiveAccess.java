@@ -21,7 +21,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /**
- * Performs one replica's operations on the object store that holds backups and tiered records: uploading the log, and reading records that are no longer on the local disk. They run on the threads of {@link NodeObjectStore}, so a slow store cannot block replication, and their results return to the replica's actor as messages.
+ * Performs one replica's operations on the object store that holds backups and tiered records:
+ * uploading the log, and reading records that are no longer on the local disk. They run on the
+ * threads of {@link NodeObjectStore}, so a slow store cannot block replication, and their results
+ * return to the replica's actor as messages.
  */
 final class ArchiveAccess {
 
@@ -38,8 +41,9 @@ final class ArchiveAccess {
       implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   /**
- * After this time, a fetch from the store returns no records, so that it does not delay the other partitions in a Kafka client's fetch.
- */
+   * After this time, a fetch from the store returns no records, so that it does not delay the other
+   * partitions in a Kafka client's fetch.
+   */
   private static final long FETCH_WAIT_MS = 500;
 
   private static final long SEARCH_WAIT_MS = 20_000;
@@ -128,8 +132,9 @@ final class ArchiveAccess {
   }
 
   /**
- * Tells readers to wait if the store is unreachable, and reports a storage error if an object is lost.
- */
+   * Tells readers to wait if the store is unreachable, and reports a storage error if an object is
+   * lost.
+   */
   private static ErrorCode errorOf(Throwable failure) {
     Throwable cause = causeOf(failure);
     return cause instanceof TimeoutException
@@ -147,8 +152,8 @@ final class ArchiveAccess {
     if (failure == null) {
       return null;
     }
-    return causeOf(failure) instanceof ObjectStoreException it
-        ? it.getMessage()
+    return causeOf(failure) instanceof ObjectStoreException storeFailure
+        ? storeFailure.getMessage()
         : LogAccess.reasonOf(failure);
   }
 

@@ -11,7 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.MDC;
 
 /**
- * Writes an actor's log lines on a separate thread. If the application's log file is on a hanging disk, logging directly would block the actors that send and answer heartbeats, and running nodes would be taken for dead. Lines are dropped while 10,000 others are waiting.
+ * Writes an actor's log lines on a separate thread. If the application's log file is on a hanging
+ * disk, logging directly would block the actors that send and answer heartbeats, and running nodes
+ * would be taken for dead. Lines are dropped while 10,000 others are waiting.
  */
 public final class BackgroundLogger {
   private static final Executor THREAD =

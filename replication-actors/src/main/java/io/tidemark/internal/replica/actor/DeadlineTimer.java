@@ -7,7 +7,9 @@ import io.tidemark.internal.wire.ReplicaMessage;
 import java.time.Duration;
 
 /**
- * Wakes a replica's actor at its earliest deadline, so that all its timeouts share one timer. The timer is only ever moved to an earlier time, so it may fire when nothing is due. Akka's scheduler can be two ticks (20 ms) late, so shorter delays use a {@code PreciseTimer}.
+ * Wakes a replica's actor at its earliest deadline, so that all its timeouts share one timer. The
+ * timer is only ever moved to an earlier time, so it may fire when nothing is due. Akka's scheduler
+ * can be two ticks (20 ms) late, so shorter delays use a {@code PreciseTimer}.
  */
 public final class DeadlineTimer {
   private static final long NANOS_PER_MS = 1_000_000;

@@ -6,9 +6,12 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * Returns the byte array of a follower's latest fetch response to the network buffer pool once its records are on disk. This avoids allocating a large array for every fetch.
+ * Returns the byte array of a follower's latest fetch response to the network buffer pool once its
+ * records are on disk. This avoids allocating a large array for every fetch.
  *
- * <p>Invariant: an array is recycled only if nothing but the log write refers to it. Recycling is therefore skipped if a consumer has recently read from this replica's cache, or if the metadata has changed and the replica may now be sending these records as the leader.
+ * <p>Invariant: an array is recycled only if nothing but the log write refers to it. Recycling is
+ * therefore skipped if a consumer has recently read from this replica's cache, or if the metadata
+ * has changed and the replica may now be sending these records as the leader.
  */
 @SuppressWarnings("ByteBufferBackingArray") // It needs the whole array, and reads nothing.
 final class FetchBufferRecycler {

@@ -16,7 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the records for a fetch that a replica has decided to answer, and sends the response. Recent records come from memory at once. Older records and timestamp searches need the disk, and are handled on another thread so that the replica's actor never blocks.
+ * Reads the records for a fetch that a replica has decided to answer, and sends the response.
+ * Recent records come from memory at once. Older records and timestamp searches need the disk, and
+ * are handled on another thread so that the replica's actor never blocks.
  */
 public final class FetchResponder {
 
@@ -78,7 +80,9 @@ public final class FetchResponder {
             new ReadCompleted(
                 new ReplicaEffect.Answer(
                     read.token(),
-                    failure == null ? read.checked(response, log.state()) : readFailed(read, failure)),
+                    failure == null
+                        ? read.checked(response, log.state())
+                        : readFailed(read, failure)),
                 read.throttled(),
                 failure));
   }

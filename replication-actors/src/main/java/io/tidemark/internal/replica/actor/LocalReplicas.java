@@ -26,7 +26,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A thread-safe registry of the partition replicas that run in this process. Network listeners, coordinators and monitoring use it to reach a replica or read its offsets without going through the broker's actor. It tracks the requests that it passes on, and fails them if the replica stops, so that no caller waits forever.
+ * A thread-safe registry of the partition replicas that run in this process. Network listeners,
+ * coordinators and monitoring use it to reach a replica or read its offsets without going through
+ * the broker's actor. It tracks the requests that it passes on, and fails them if the replica
+ * stops, so that no caller waits forever.
  */
 public final class LocalReplicas {
   /**

@@ -35,7 +35,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Gives a replica's actor non-blocking access to its log. Writes go to an event-sourced child actor, {@code PartitionLog}. Reads are served from an in-memory cache of the newest batches, or from disk on another thread. This class keeps that cache consistent with appends and truncations.
+ * Gives a replica's actor non-blocking access to its log. Writes go to an event-sourced child
+ * actor, {@code PartitionLog}. Reads are served from an in-memory cache of the newest batches, or
+ * from disk on another thread. This class keeps that cache consistent with appends and truncations.
  */
 public final class LogAccess {
 

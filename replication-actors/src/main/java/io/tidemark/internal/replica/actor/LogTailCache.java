@@ -74,8 +74,9 @@ public final class LogTailCache {
   private long bytes;
 
   /**
- * Batches below this offset were appended before {@code generationStartedAt}, and are evicted when the next generation starts.
- */
+   * Batches below this offset were appended before {@code generationStartedAt}, and are evicted
+   * when the next generation starts.
+   */
   private long generationStartOffset;
 
   private long generationStartedAt;

@@ -23,7 +23,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Gives all replicas of a node access to the object store (such as S3) for backups and tiered storage. Store operations block, so they run on bounded thread pools with timeouts. Uploads and reads have separate pools, so that neither starves the other. The threads are daemons, so a hanging store does not keep the JVM alive.
+ * Gives all replicas of a node access to the object store (such as S3) for backups and tiered
+ * storage. Store operations block, so they run on bounded thread pools with timeouts. Uploads and
+ * reads have separate pools, so that neither starves the other. The threads are daemons, so a
+ * hanging store does not keep the JVM alive.
  */
 public final class NodeObjectStore implements AutoCloseable {
 

@@ -51,9 +51,12 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The actor for one replica of a partition. It converts messages into inputs for {@link ReplicaCore}, which makes all replication decisions, and executes the returned effects: writing the log through a child actor, reading records, and sending requests and responses.
+ * The actor for one replica of a partition. It converts messages into inputs for {@link
+ * ReplicaCore}, which makes all replication decisions, and executes the returned effects: writing
+ * the log through a child actor, reading records, and sending requests and responses.
  *
- * <p>If the log fails, it is unknown what has reached the disk. The actor then notifies its broker and stops. The broker starts a new actor, which recovers from the files.
+ * <p>If the log fails, it is unknown what has reached the disk. The actor then notifies its broker
+ * and stops. The broker starts a new actor, which recovers from the files.
  */
 public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
@@ -500,9 +503,10 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
           .tell(
               new AskCoordinator(
                   verify.request(),
-                  it ->
+                  response ->
                       self.tell(
-                          new ReplicaMessage.Reply(verify.requestId(), (ReplicaResponse) it))));
+                          new ReplicaMessage.Reply(
+                              verify.requestId(), (ReplicaResponse) response))));
     } else if (effect instanceof ReplicaEffect.DiskIsSlow) {
       node.broker().tell(new ReplicaNotice.DiskIsSlow());
     } else if (effect instanceof ReplicaEffect.CheckRetention) {

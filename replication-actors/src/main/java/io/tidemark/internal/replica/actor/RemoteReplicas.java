@@ -3,7 +3,8 @@ package io.tidemark.internal.replica.actor;
 import io.tidemark.internal.wire.ReplicaMessage;
 
 /**
- * Sends requests, such as a follower's fetches, to partition replicas on other brokers, and hides how those replicas are located and reached.
+ * Sends requests, such as a follower's fetches, to partition replicas on other brokers, and hides
+ * how those replicas are located and reached.
  */
 @FunctionalInterface
 public interface RemoteReplicas {

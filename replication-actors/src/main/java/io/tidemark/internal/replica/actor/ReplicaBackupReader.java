@@ -12,7 +12,9 @@ import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.wire.ReplicaMessage;
 
 /**
- * Downloads the next part of a partition's backup while its replica is being restored. The read blocks on the object store, so it runs on a separate dispatcher, and the result returns to the replica's actor as a message.
+ * Downloads the next part of a partition's backup while its replica is being restored. The read
+ * blocks on the object store, so it runs on a separate dispatcher, and the result returns to the
+ * replica's actor as a message.
  */
 public final class ReplicaBackupReader {
 

@@ -12,7 +12,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Publishes a replica's offsets and health to other threads, so that monitoring can read them without sending a message to the replica's actor. The actor updates them after every input, and therefore does so without locks or allocation.
+ * Publishes a replica's offsets and health to other threads, so that monitoring can read them
+ * without sending a message to the replica's actor. The actor updates them after every input, and
+ * therefore does so without locks or allocation.
  */
 final class ReplicaOffsets {
   private final AtomicLong start = new AtomicLong(-1);

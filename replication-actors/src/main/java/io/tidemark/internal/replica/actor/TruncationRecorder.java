@@ -75,9 +75,9 @@ public final class TruncationRecorder {
     long now = System.nanoTime();
     return recent.stream()
         .map(
-            it ->
+            entry ->
                 new ReplicationDetails.Truncation(
-                    TimeUnit.NANOSECONDS.toMillis(now - it.atNanos()), it.description()))
+                    TimeUnit.NANOSECONDS.toMillis(now - entry.atNanos()), entry.description()))
         .toList();
   }
 }

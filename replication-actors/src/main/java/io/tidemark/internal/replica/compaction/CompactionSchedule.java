@@ -11,7 +11,9 @@ import io.tidemark.internal.replica.model.ReplicaInput;
 /**
  * Decides when a replica's log is due for compaction, and whether rewriting it is worth the I/O.
  *
- * <p>A compaction pass first scans for dead records, which newer ones have replaced (mark), and may then rewrite the log without them (sweep). This class remembers the last scan, so that a log without dead records is not read again and again. After a restart, the log is scanned once more.
+ * <p>A compaction pass first scans for dead records, which newer ones have replaced (mark), and may
+ * then rewrite the log without them (sweep). This class remembers the last scan, so that a log
+ * without dead records is not read again and again. After a restart, the log is scanned once more.
  *
  * <p>All times are in milliseconds. {@code now} is monotonic, and {@code wallClockMs} is Unix time.
  */
@@ -105,7 +107,8 @@ final class CompactionSchedule {
     return isUrgent(observation)
         || partial
         || !rests(observation, disk) && (isDirty(observation) || isDirtyWithoutLag(observation))
-        || hasNewCleanableRecords(observation) && observation.now() - Math.max(markedAt, createdAt) >= DAY_MS
+        || hasNewCleanableRecords(observation)
+            && observation.now() - Math.max(markedAt, createdAt) >= DAY_MS
         || tombstonesAreDue(observation);
   }
 
@@ -114,7 +117,8 @@ final class CompactionSchedule {
    * may, because the next node of a rolling restart would otherwise have to copy the log.
    */
   boolean mayWait(LogObservation observation) {
-    return !isUrgent(observation) || markedAt == NEVER && observation.now() - createdAt < periodMs();
+    return !isUrgent(observation)
+        || markedAt == NEVER && observation.now() - createdAt < periodMs();
   }
 
   /** Returns whether the maximum lag requires a pass. */
@@ -124,7 +128,10 @@ final class CompactionSchedule {
     }
     // The first pass also erases write-ahead files, which passes without a maximum lag have left.
     boolean first = markedAt == NEVER && observation.log().cleaning().pass() > 0;
-    return first || hasNewCleanableRecords(observation) || observation.log().hasResidue() && observation.cleanable() == observation.log().endOffset();
+    return first
+        || hasNewCleanableRecords(observation)
+        || observation.log().hasResidue()
+            && observation.cleanable() == observation.log().endOffset();
   }
 
   private boolean hasNewCleanableRecords(LogObservation observation) {
@@ -133,7 +140,9 @@ final class CompactionSchedule {
   }
 
   private long youngAfter(LogObservation observation) {
-    return settings.minLagMs() == 0 ? Long.MAX_VALUE : observation.wallClockMs() - settings.minLagMs();
+    return settings.minLagMs() == 0
+        ? Long.MAX_VALUE
+        : observation.wallClockMs() - settings.minLagMs();
   }
 
   long restEndsAt() {
@@ -150,7 +159,9 @@ final class CompactionSchedule {
   private boolean isDirty(LogObservation observation) {
     long sinceMark = observation.now() - markedAt;
     long dirty =
-        observation.log().bytes() - markedBytes + (sinceMark >= settings.minLagMs() ? leftBytes : 0);
+        observation.log().bytes()
+            - markedBytes
+            + (sinceMark >= settings.minLagMs() ? leftBytes : 0);
     return hasNewCleanableRecords(observation)
         && dirty >= settings.minCleanableDirtyRatio() * observation.log().liveBytes()
         && (dirty >= SMALL_PASS_BYTES || sinceMark >= SMALL_PASS_MS);
@@ -158,14 +169,17 @@ final class CompactionSchedule {
 
   private boolean isDirtyWithoutLag(LogObservation observation) {
     // The count begins again when the state is loaded again.
-    long fresh = observation.noLagBytes() - (observation.noLagBytes() < markedNoLagBytes ? 0 : markedNoLagBytes);
+    long fresh =
+        observation.noLagBytes()
+            - (observation.noLagBytes() < markedNoLagBytes ? 0 : markedNoLagBytes);
     return fresh >= SMALL_PASS_BYTES
         && fresh >= settings.minCleanableDirtyRatio() * observation.log().liveBytes();
   }
 
   private boolean tombstonesAreDue(LogObservation observation) {
     return haveExpired(observation.log(), observation.wallClockMs())
-        && (!hasNewCleanableRecords(observation) || !haveExpired(observation.log(), markedAtWallClockMs));
+        && (!hasNewCleanableRecords(observation)
+            || !haveExpired(observation.log(), markedAtWallClockMs));
   }
 
   private boolean haveExpired(LogState log, long wallClockMs) {
@@ -178,7 +192,10 @@ final class CompactionSchedule {
    */
   CompactionPassPlan.Retained retained(LogObservation observation, long limit) {
     return new CompactionPassPlan.Retained(
-        limit, youngAfter(observation), !haveExpired(observation.log(), observation.wallClockMs()), isInternal);
+        limit,
+        youngAfter(observation),
+        !haveExpired(observation.log(), observation.wallClockMs()),
+        isInternal);
   }
 
   /**
@@ -192,11 +209,13 @@ final class CompactionSchedule {
     CleanerProgress.Bytes bytes = marked.bytes();
     // Only a sweep lets tombstones begin to expire.
     long gain =
-        bytes.dead() + (observation.log().cleaning().range().expiring().isEmpty() ? bytes.tombstones() : 0);
+        bytes.dead()
+            + (observation.log().cleaning().range().expiring().isEmpty() ? bytes.tombstones() : 0);
     double share = erases ? 0 : Math.min(0.5, settings.minCleanableDirtyRatio()) * 2 / 3;
     return gain > 0 && gain >= share * bytes.all()
         || erases && observation.log().hasResidue()
-        || haveExpired(observation.log(), observation.wallClockMs()) && !hasNewCleanableRecords(observation)
+        || haveExpired(observation.log(), observation.wallClockMs())
+            && !hasNewCleanableRecords(observation)
         || marked.partial()
         || withoutSweep >= MAX_WITHOUT_SWEEP;
   }

@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tells a leader whether an out-of-sync follower is making progress, so that compaction can wait for it. A follower that is behind the compacted range must restart its copy whenever the leader compacts again, so with frequent compaction it would never catch up.
+ * Tells a leader whether an out-of-sync follower is making progress, so that compaction can wait
+ * for it. A follower that is behind the compacted range must restart its copy whenever the leader
+ * compacts again, so with frequent compaction it would never catch up.
  */
 final class FollowerCatchUpDetector {
   /** A follower that has not advanced for this long no longer counts, in ms. */

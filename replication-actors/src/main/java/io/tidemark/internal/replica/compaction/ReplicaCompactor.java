@@ -24,14 +24,21 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Starts and supervises log compaction on one replica. Leaders and followers compact their logs independently.
+ * Starts and supervises log compaction on one replica. Leaders and followers compact their logs
+ * independently.
  *
- * <p>A run ({@link CleaningPass}) is due when the {@link CompactionSchedule} says so or an operator requests it. It may have to wait for lagging replicas, for uploads to the backup store, or for another partition's run on this node. Failed runs are retried with a backoff, and overdue runs appear in the replica's status.
+ * <p>A run ({@link CleaningPass}) is due when the {@link CompactionSchedule} says so or an operator
+ * requests it. It may have to wait for lagging replicas, for uploads to the backup store, or for
+ * another partition's run on this node. Failed runs are retried with a backoff, and overdue runs
+ * appear in the replica's status.
  */
 public final class ReplicaCompactor {
   private static final long MS = ReplicaSettings.NANOS_PER_MS;
 
-  /** A replica that misses a pass must copy the whole log. So passes wait this long for it. */
+  /**
+   * How long compaction waits for an out-of-sync replica, which would afterwards have to copy the
+   * whole log.
+   */
   private static final long OUT_OF_SYNC_WAIT_MS = 3_600_000;
 
   private static final int MAX_WAITING = 100;
@@ -214,7 +221,9 @@ public final class ReplicaCompactor {
             || schedule.isDue(observation, check.disk());
     dueSince = due ? Math.min(dueSince, observation.now()) : NOT_DUE;
     String obstacle =
-        pass != null ? "the pass is still running" : due ? obstacle(observation, check.disk(), step) : null;
+        pass != null
+            ? "the pass is still running"
+            : due ? obstacle(observation, check.disk(), step) : null;
     if (pass == null && (!due || obstacle != null)) {
       permit.leave(this);
     } else if (pass == null) {
@@ -270,7 +279,8 @@ public final class ReplicaCompactor {
     }
     boolean inSync = view.state().isr().containsAll(view.state().replicas());
 
-    boolean waitsForDown = schedule.mayWait(observation) && observation.now() - dueSince < OUT_OF_SYNC_WAIT_MS;
+    boolean waitsForDown =
+        schedule.mayWait(observation) && observation.now() - dueSince < OUT_OF_SYNC_WAIT_MS;
     boolean mayWait = !needsSpace && (waitsForDown || catchUps.isAnyAdvancing(observation.now()));
     return !inSync && mayWait ? "a replica is out of sync" : null;
   }

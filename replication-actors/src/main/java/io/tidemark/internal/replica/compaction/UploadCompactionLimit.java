@@ -5,7 +5,9 @@ import io.tidemark.internal.protocol.replica.FetchResponse.Archived;
 import io.tidemark.internal.replication.ReplicaSettings;
 
 /**
- * Tells log compaction how far the partition has been uploaded to the backup store. A backup needs the records as they were written, so compaction normally stays below that offset. Followers observe the limit too, because they may have to continue the uploads after a failover.
+ * Tells log compaction how far the partition has been uploaded to the backup store. A backup needs
+ * the records as they were written, so compaction normally stays below that offset. Followers
+ * observe the limit too, because they may have to continue the uploads after a failover.
  *
  * @param uploadIntervalMs 0 on a follower, which cannot begin an upload
  */

@@ -12,9 +12,13 @@ import io.tidemark.internal.replication.leader.LeaderCore;
 import java.nio.ByteBuffer;
 
 /**
- * Briefly stops a partition leader's high watermark from advancing while the controller collects the offsets for a backup. Because all partitions are paused together, the offsets describe one consistent moment.
+ * Briefly stops a partition leader's high watermark from advancing while the controller collects
+ * the offsets for a backup. Because all partitions are paused together, the offsets describe one
+ * consistent moment.
  *
- * <p>The pause ends by itself after a timeout, so a failed controller cannot block commits. The controller detects an expired pause because the high watermark has moved. Late, lost or repeated requests can therefore make a backup attempt fail, but cannot make it inconsistent.
+ * <p>The pause ends by itself after a timeout, so a failed controller cannot block commits. The
+ * controller detects an expired pause because the high watermark has moved. Late, lost or repeated
+ * requests can therefore make a backup attempt fail, but cannot make it inconsistent.
  */
 public final class HighWatermarkPause {
 

@@ -11,9 +11,12 @@ import io.tidemark.internal.replication.leader.LeaderCore;
 /**
  * Lets a partition's leader prompt an in-sync follower that is behind but has stopped fetching.
  *
- * <p>To keep idle partitions cheap, a follower's fetch may wait at the leader for minutes. If that fetch or its response is lost, the follower would not notice for just as long, and new records could not be committed. The leader therefore sends it a wake-up request.
+ * <p>To keep idle partitions cheap, a follower's fetch may wait at the leader for minutes. If that
+ * fetch or its response is lost, the follower would not notice for just as long, and new records
+ * could not be committed. The leader therefore sends it a wake-up request.
  *
- * <p>Invariants: an idle leader needs no timer for this. Only fetches acknowledge records, so a lost wake-up causes a delay but no data loss.
+ * <p>Invariants: an idle leader needs no timer for this. Only fetches acknowledge records, so a
+ * lost wake-up causes a delay but no data loss.
  */
 public final class IdleFollowerNotifier {
   /** The answer to a wake-up is not needed, and no other request has this ID. */

@@ -27,11 +27,16 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 
 /**
- * Maintains a partition leader's set of in-sync replicas (ISR), and decides what is committed: the records that all members have, provided that the set has its minimum size.
+ * Maintains a partition leader's set of in-sync replicas (ISR), and decides what is committed: the
+ * records that all members have, provided that the set has its minimum size.
  *
- * <p>The controller elects new leaders from the ISR, so the leader cannot change the set by itself. It proposes adding followers that have caught up and removing those that lag (KIP-497, KIP-903). Until it learns the outcome, either the old or the new set may be in force.
+ * <p>The controller elects new leaders from the ISR, so the leader cannot change the set by itself.
+ * It proposes adding followers that have caught up and removing those that lag (KIP-497, KIP-903).
+ * Until it learns the outcome, either the old or the new set may be in force.
  *
- * <p>Invariant: the high watermark waits for the maximal ISR, which is the union of the confirmed set and all sets proposed since. Every replica that the controller may consider in sync therefore has all committed records.
+ * <p>Invariant: the high watermark waits for the maximal ISR, which is the union of the confirmed
+ * set and all sets proposed since. Every replica that the controller may consider in sync therefore
+ * has all committed records.
  */
 public class InSyncReplicas implements CommitRule {
   private final int self;
@@ -85,8 +90,9 @@ public class InSyncReplicas implements CommitRule {
   }
 
   /**
- * Sets which followers may not join the ISR. The high watermark waits for such a follower only while it is still a member.
- */
+   * Sets which followers may not join the ISR. The high watermark waits for such a follower only
+   * while it is still a member.
+   */
   public void keepOut(IntPredicate followers) {
     keptOut = followers;
   }

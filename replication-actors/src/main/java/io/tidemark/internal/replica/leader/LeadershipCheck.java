@@ -22,11 +22,16 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Confirms that a partition's leader has not been replaced before it tells a client where the log ends.
+ * Confirms that a partition's leader has not been replaced before it tells a client where the log
+ * ends.
  *
- * <p>During a network partition, a new leader may have committed more records, and the old leader's answer would cause a stale read. The leader therefore asks every replica that could have been elected whether it is still in this epoch. This is Raft's read index (thesis §6.4), with the electable replicas in place of a majority. Waiting requests share one round of such checks.
+ * <p>During a network partition, a new leader may have committed more records, and the old leader's
+ * answer would cause a stale read. The leader therefore asks every replica that could have been
+ * elected whether it is still in this epoch. This is Raft's read index (thesis §6.4), with the
+ * electable replicas in place of a majority. Waiting requests share one round of such checks.
  *
- * <p>Invariant: a round counts only for requests that arrived before it began. It thus also confirms earlier rounds that are still in flight (M25).
+ * <p>Invariant: a round counts only for requests that arrived before it began. It thus also
+ * confirms earlier rounds that are still in flight (M25).
  */
 public final class LeadershipCheck {
   static final int MAX_WAITING = 1_000;
@@ -35,8 +40,8 @@ public final class LeadershipCheck {
     /** Only a standby that measures the round trip names its epoch. No caller waits for it. */
     boolean isProbe() {
       return ask.internal()
-          && ask.request() instanceof ListOffsetsRequest it
-          && it.leaderEpoch() >= 0;
+          && ask.request() instanceof ListOffsetsRequest lookup
+          && lookup.leaderEpoch() >= 0;
     }
   }
 

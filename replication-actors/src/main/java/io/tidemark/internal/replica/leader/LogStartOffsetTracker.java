@@ -19,9 +19,14 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Deletes old records on a partition's leader by advancing the log start offset, for retention or on request (KIP-107). For a tiered topic, it also advances the local start offset, below which records exist only in the object store. Followers learn both offsets from fetch responses.
+ * Deletes old records on a partition's leader by advancing the log start offset, for retention or
+ * on request (KIP-107). For a tiered topic, it also advances the local start offset, below which
+ * records exist only in the object store. Followers learn both offsets from fetch responses.
  *
- * <p>Invariants: only committed records are deleted. A deletion is confirmed only when all in-sync replicas have applied it, so that the records cannot reappear after a failover. If there is an object store, the log start passes records that are not uploaded only when the disk is nearly full. The local start never does, and is always an offset at which an uploaded object can end.
+ * <p>Invariants: only committed records are deleted. A deletion is confirmed only when all in-sync
+ * replicas have applied it, so that the records cannot reappear after a failover. If there is an
+ * object store, the log start passes records that are not uploaded only when the disk is nearly
+ * full. The local start never does, and is always an offset at which an uploaded object can end.
  */
 public final class LogStartOffsetTracker {
   private static final int MAX_WAITING = 1_000;

@@ -10,7 +10,9 @@ import io.tidemark.internal.replication.throttle.TokenBucket;
 import java.util.Map;
 
 /**
- * The rules by which a partition's leader treats fetches. Only assigned replicas with a current broker epoch may fetch as followers, and those outside the ISR are throttled. A consumer in another rack is redirected to an in-sync follower in that rack, if there is one (KIP-392).
+ * The rules by which a partition's leader treats fetches. Only assigned replicas with a current
+ * broker epoch may fetch as followers, and those outside the ISR are throttled. A consumer in
+ * another rack is redirected to an in-sync follower in that rack, if there is one (KIP-392).
  */
 public final class PartitionFetchPolicy implements FetchPolicy {
   private final InSyncReplicas isr;
@@ -38,8 +40,9 @@ public final class PartitionFetchPolicy implements FetchPolicy {
   }
 
   /**
- * Only internal topics push records, because their writers limit how often they append. On other topics, each small append of a producer would cost an extra message.
- */
+   * Only internal topics push records, because their writers limit how often they append. On other
+   * topics, each small append of a producer would cost an extra message.
+   */
   @Override
   public boolean pushesTo(int replica) {
     return isr.view().topic().internal() && isr.contains(replica);

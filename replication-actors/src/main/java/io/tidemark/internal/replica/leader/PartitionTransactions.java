@@ -23,11 +23,15 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Checks transactional writes on a partition's leader, and appends the commit and abort markers that end transactions.
+ * Checks transactional writes on a partition's leader, and appends the commit and abort markers
+ * that end transactions.
  *
- * <p>A transaction that its coordinator does not know would never get a marker, and would block read_committed consumers forever. A transaction's first batch therefore waits until the coordinator confirms that this partition is part of it (KIP-890).
+ * <p>A transaction that its coordinator does not know would never get a marker, and would block
+ * read_committed consumers forever. A transaction's first batch therefore waits until the
+ * coordinator confirms that this partition is part of it (KIP-890).
  *
- * <p>Invariant: a confirmation counts only if no marker for that producer was appended since it was requested, because the transaction may otherwise have ended already.
+ * <p>Invariant: a confirmation counts only if no marker for that producer was appended since it was
+ * requested, because the transaction may otherwise have ended already.
  */
 public final class PartitionTransactions {
   private static final int MAX_WAITING = 10_000;
@@ -123,8 +127,9 @@ public final class PartitionTransactions {
   }
 
   /**
-   * A legacy producer that the log does not know may begin anywhere, but not behind a refused
-   * batch.
+   * Returns the sequence number with which a transaction must begin. A legacy producer, which keeps
+   * its epoch across transactions, may begin at any number if the log does not know it, but must
+   * not skip a batch that was rejected.
    */
   private int firstSequence(TransactionalProducer producer, RecordBatch batch) {
     if (!producer.legacy()) {
@@ -199,7 +204,7 @@ public final class PartitionTransactions {
           step);
     } else if (marker.producerEpoch() == last.producerEpoch()
         && marker.isBefore(last.transaction() + 1)) {
-      // A repetition. A transaction that is open in this epoch is a later one.
+      // This marker is a retry. Appending it again could end a later transaction of the same epoch.
       produces.waitFor(ask.token(), Acks.ALL, last.offset(), last.offset() + 1, step);
     } else if (request.mayEnd(produces.producers().epochOf(marker.producerId()))) {
       produces.appendMarker(ask.token(), marker.batch(ask.wallClockMs()), step);
@@ -217,7 +222,7 @@ public final class PartitionTransactions {
 
   public void timePassed(ReplicaStep step) {
     refuseAll(
-        it -> it.deadline() <= step.now(),
+        verification -> verification.deadline() <= step.now(),
         ErrorCode.REQUEST_TIMED_OUT,
         "the transaction coordinator does not answer; nothing was written",
         step);

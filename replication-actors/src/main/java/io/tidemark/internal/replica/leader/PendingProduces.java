@@ -27,7 +27,9 @@ import java.util.Iterator;
 /**
  * Handles produce requests on a partition's leader, from validation to the response.
  *
- * <p>It checks each batch's producer epoch and sequence number, so that a retry is acknowledged without being appended again. Batches that arrive while the disk is busy share the next write. The response waits for the leader's disk with acks=1, and for the high watermark with acks=all.
+ * <p>It checks each batch's producer epoch and sequence number, so that a retry is acknowledged
+ * without being appended again. Batches that arrive while the disk is busy share the next write.
+ * The response waits for the leader's disk with acks=1, and for the high watermark with acks=all.
  *
  * <p>Invariant: each batch is checked against the log including all accepted batches, so that two
  * simultaneous retries cannot both be appended.
@@ -76,9 +78,7 @@ public final class PendingProduces {
   /** How long a write may wait for the in-sync replicas before its result counts as unknown. */
   private static final long ACKS_TIMEOUT_NANOS = 30_000 * ReplicaSettings.NANOS_PER_MS;
 
-  /**
- * Runs the checks that need no state of the log. Returns null if it has rejected the request.
- */
+  /** Runs the checks that need no state of the log. Returns null if it has rejected the request. */
   public ValidatedProduce validate(
       ReplicaInput.Asked ask, ProduceRequest request, ReplicaStep step) {
     long token = ask.token();

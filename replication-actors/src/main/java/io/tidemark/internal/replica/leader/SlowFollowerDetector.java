@@ -12,11 +12,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Lets a partition's leader remove followers from the ISR that are much slower than a majority of the replicas. Every commit waits for the whole ISR, so one degraded disk would otherwise slow all writes without ever exceeding the maximum lag time. A majority, and at least the minimum ISR size, always remains.
+ * Lets a partition's leader remove followers from the ISR that are much slower than a majority of
+ * the replicas. Every commit waits for the whole ISR, so one degraded disk would otherwise slow all
+ * writes without ever exceeding the maximum lag time. A majority, and at least the minimum ISR
+ * size, always remains.
  *
- * <p>A follower is <i>late</i> when it has lacked records that the majority has for too long. The delays of consecutive slow writes add up and one quick write clears them, which distinguishes a degraded follower from a briefly busy one. A late follower goes <i>on probation</i>, and must keep up for a while before it may rejoin.
+ * <p>A follower is <i>late</i> when it has lacked records that the majority has for too long. The
+ * delays of consecutive slow writes add up and one quick write clears them, which distinguishes a
+ * degraded follower from a briefly busy one. A late follower goes <i>on probation</i>, and must
+ * keep up for a while before it may rejoin.
  *
- * <p>Three rules keep the ISR from flapping. The time limit grows with the majority's own latency, pauses of the leader's process do not count, and probation gets longer if a follower is soon late again.
+ * <p>Three rules keep the ISR from flapping. The time limit grows with the majority's own latency,
+ * pauses of the leader's process do not count, and probation gets longer if a follower is soon late
+ * again.
  */
 public class SlowFollowerDetector {
   private static final long NOTHING = -1;
@@ -25,8 +33,10 @@ public class SlowFollowerDetector {
   private static final int PAUSE_GROWTH = 4;
 
   /**
- * Probation grows only if a follower is late again within this multiple of the first probation. A node with one garbage collection pause per minute must not spend most of its time outside the ISR.
- */
+   * Probation grows only if a follower is late again within this multiple of the first probation. A
+   * node with one garbage collection pause per minute must not spend most of its time outside the
+   * ISR.
+   */
   private static final int SOON_PAUSES = 5;
 
   /**
@@ -39,13 +49,15 @@ public class SlowFollowerDetector {
   private static final int DECAY = 16;
 
   /**
- * With saturated CPUs, a healthy follower may be silent for this multiple of the majority's usual latency.
- */
+   * With saturated CPUs, a healthy follower may be silent for this multiple of the majority's usual
+   * latency.
+   */
   private static final int SILENT_TIMES = 8;
 
   /**
- * A follower's delays may add up to this multiple of the usual latency, because a backlog takes several fetches.
- */
+   * A follower's delays may add up to this multiple of the usual latency, because a backlog takes
+   * several fetches.
+   */
   private static final int SLOW_TIMES = 32;
 
   /** One incarnation of a follower. */
@@ -106,8 +118,9 @@ public class SlowFollowerDetector {
   }
 
   /**
- * The number of members that must remain in the ISR: a majority, and at least the minimum ISR size.
- */
+   * The number of members that must remain in the ISR: a majority, and at least the minimum ISR
+   * size.
+   */
   int enough() {
     return Math.max(
         isr.view().effectiveMinInsync(), isr.view().state().replicationFactor() / 2 + 1);
@@ -255,16 +268,21 @@ public class SlowFollowerDetector {
       follower.owed = NOTHING;
       if (follower.late) {
         follower.late = false;
-        follower.probationUntil = Math.min(now + follower.pauseNanos, follower.probationFrom + maxProbationNanos());
+        follower.probationUntil =
+            Math.min(now + follower.pauseNanos, follower.probationFrom + maxProbationNanos());
       }
     }
     follower.onProbation &= follower.late || now < follower.probationUntil;
-    if (follower.owed == NOTHING && progress.endOffset() < majorityEnd && (holdsUp || follower.onProbation)) {
+    if (follower.owed == NOTHING
+        && progress.endOffset() < majorityEnd
+        && (holdsUp || follower.onProbation)) {
       follower.owed = majorityEnd;
       follower.hasBacklog = false;
       follower.timer.start(now);
     }
-    if (follower.owed != NOTHING && !follower.late && isOver(follower.timer, limitFor(follower, progress), now)) {
+    if (follower.owed != NOTHING
+        && !follower.late
+        && isOver(follower.timer, limitFor(follower, progress), now)) {
       follower.late = true;
       beginProbation(follower, now);
     }
@@ -285,7 +303,8 @@ public class SlowFollowerDetector {
   private void acknowledged(Follower follower, long endOffset, long now) {
     long waited = follower.owed == NOTHING ? 0 : follower.timer.waitedNanos(now);
     follower.hasBacklog = endOffset < follower.owed;
-    boolean keepsUp = !follower.late && !follower.hasBacklog && waited < quickNanos(follower.onProbation);
+    boolean keepsUp =
+        !follower.late && !follower.hasBacklog && waited < quickNanos(follower.onProbation);
     follower.delayNanos = keepsUp ? 0 : follower.delayNanos + waited;
     follower.endOffset = endOffset;
     follower.timer.start(now);
@@ -305,9 +324,13 @@ public class SlowFollowerDetector {
 
   private void beginProbation(Follower follower, long now) {
     if (!follower.onProbation) {
-      boolean again = follower.pauseNanos > 0 && now - follower.probationUntil < SOON_PAUSES * firstProbationNanos;
+      boolean again =
+          follower.pauseNanos > 0
+              && now - follower.probationUntil < SOON_PAUSES * firstProbationNanos;
       follower.pauseNanos =
-          again ? Math.min(PAUSE_GROWTH * follower.pauseNanos, maxProbationNanos()) : firstProbationNanos;
+          again
+              ? Math.min(PAUSE_GROWTH * follower.pauseNanos, maxProbationNanos())
+              : firstProbationNanos;
       follower.onProbation = true;
       follower.probationFrom = now;
     }

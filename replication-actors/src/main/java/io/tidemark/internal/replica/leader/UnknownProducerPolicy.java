@@ -11,13 +11,21 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Decides whether a leader accepts a batch from an idempotent producer of which its log has no record.
+ * Decides whether a leader accepts a batch from an idempotent producer of which its log has no
+ * record.
  *
- * <p>A first sequence number above 0 has two possible causes. The log may have forgotten the producer (KIP-360), and the batch should be accepted. Or the batch has overtaken the producer's first batch during a failover, and accepting it would leave that first batch permanently out of order (KAFKA-15591).
+ * <p>A first sequence number above 0 has two possible causes. The log may have forgotten the
+ * producer (KIP-360), and the batch should be accepted. Or the batch has overtaken the producer's
+ * first batch during a failover, and accepting it would leave that first batch permanently out of
+ * order (KAFKA-15591).
  *
- * <p>Needless errors make some clients lose records, so a batch is rejected only if an earlier one is certainly missing: the log cannot have forgotten this producer, or this replica has itself rejected the earlier batch.
+ * <p>Needless errors make some clients lose records, so a batch is rejected only if an earlier one
+ * is certainly missing: the log cannot have forgotten this producer, or this replica has itself
+ * rejected the earlier batch.
  *
- * <p>Producers retry in order. If the lowest rejected sequence number arrives again, it is therefore accepted, because the earlier batches will never come. They may have gone to a deleted topic of the same name.
+ * <p>Producers retry in order. If the lowest rejected sequence number arrives again, it is
+ * therefore accepted, because the earlier batches will never come. They may have gone to a deleted
+ * topic of the same name.
  */
 public final class UnknownProducerPolicy {
   private static final int MAX_PRODUCERS = 1_000;

@@ -17,11 +17,16 @@ import io.tidemark.internal.retry.Backoff;
 import java.util.List;
 
 /**
- * Decides when a partition's leader uploads records to the object store for backups and tiered storage.
+ * Decides when a partition's leader uploads records to the object store for backups and tiered
+ * storage.
  *
- * <p>A new leader lists the store to learn what is there. It then uploads when the upload interval has passed, when enough bytes have accumulated, or on request. For a compacted topic, it occasionally uploads the whole compacted log, called a base, so that a restore need not read the entire history.
+ * <p>A new leader lists the store to learn what is there. It then uploads when the upload interval
+ * has passed, when enough bytes have accumulated, or on request. For a compacted topic, it
+ * occasionally uploads the whole compacted log, called a base, so that a restore need not read the
+ * entire history.
  *
- * <p>Invariants: at most one upload or listing is outstanding. Only records below the last stable offset are uploaded. Appends and commits never wait for the store.
+ * <p>Invariants: at most one upload or listing is outstanding. Only records below the last stable
+ * offset are uploaded. Appends and commits never wait for the store.
  */
 public final class UploadScheduler {
   private static final long MS = ReplicaSettings.NANOS_PER_MS;
@@ -176,7 +181,10 @@ public final class UploadScheduler {
         log.cleaning().highWatermark(), leader.epoch(), log.cleaning().pass());
   }
 
-  /** Cleaned batches cannot continue the objects, because they may lack tombstones and markers. */
+  /**
+   * Returns whether compaction has overtaken the uploads. Compacted batches may lack tombstones and
+   * transaction markers, so they cannot extend the uploaded log, and a new base is needed.
+   */
   private boolean lacksBase(LogState log) {
     return archivedOffset() < log.cleaning().highWatermark() && !log.hasRemotePart();
   }
@@ -248,7 +256,7 @@ public final class UploadScheduler {
     }
     failure = reason;
     retryAt = step.now() + backoffMs.next() * MS;
-    // The object may have been written.
+    // The upload may have succeeded despite the error, so list the store before retrying.
     listAt = 0;
   }
 

@@ -5,6 +5,7 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.replica.model.ReplicaInput;
 
 /**
- * A produce request whose record batch has passed the format and size checks. The leader still has to check it against the producer's sequence numbers and transaction before appending it.
+ * A produce request whose record batch has passed the format and size checks. The leader still has
+ * to check it against the producer's sequence numbers and transaction before appending it.
  */
 public record ValidatedProduce(ReplicaInput.Asked ask, ProduceRequest request, RecordBatch batch) {}

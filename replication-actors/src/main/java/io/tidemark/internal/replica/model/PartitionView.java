@@ -6,7 +6,9 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.Map;
 
 /**
- * The part of the cluster metadata that one replica needs: its partition's leader and in-sync replicas, the topic's settings, and the status of the other replicas' brokers. The local broker sends a new view whenever any of this changes, and the replica derives its role from it.
+ * The part of the cluster metadata that one replica needs: its partition's leader and in-sync
+ * replicas, the topic's settings, and the status of the other replicas' brokers. The local broker
+ * sends a new view whenever any of this changes, and the replica derives its role from it.
  *
  * @param brokerEpoch this broker's incarnation
  * @param rack this broker's rack; empty when unknown

@@ -16,7 +16,9 @@ import io.tidemark.internal.replication.ReplicaEffect;
 import java.util.UUID;
 
 /**
- * An event to which a partition replica's decision logic, {@code ReplicaCore}, reacts: a request, a response, new metadata, a timeout, or the result of I/O that it asked for. Receiving these as values lets tests and the simulator control their order.
+ * An event to which a partition replica's decision logic, {@code ReplicaCore}, reacts: a request, a
+ * response, new metadata, a timeout, or the result of I/O that it asked for. Receiving these as
+ * values lets tests and the simulator control their order.
  */
 public sealed interface ReplicaInput {
 

@@ -8,20 +8,18 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.RecordBatch;
 
 /**
- * Charges a replica's idempotent producer state and its unwritten batches to the node's memory budget. When memory is short, it tells the leader to reject new producers or further writes, so that clients cannot exhaust the heap.
+ * Charges a replica's idempotent producer state and its unwritten batches to the node's memory
+ * budget. When memory is short, it tells the leader to reject new producers or further writes, so
+ * that clients cannot exhaust the heap.
  */
 public final class ReplicaMemoryAccount {
-  /**
- * The estimated heap size of one producer's state, with entries for its last five batches.
- */
+  /** The estimated heap size of one producer's state, with entries for its last five batches. */
   private static final int PRODUCER_BYTES = 360;
 
   private static final int MARKER_BYTES = 160;
   private static final long HOUR_NANOS = 3_600_000_000_000L;
 
-  /**
- * A partition accepts this many producers even when the memory budget is used up.
- */
+  /** A partition accepts this many producers even when the memory budget is used up. */
   private static final int FEW_PRODUCERS = 20;
 
   private final MemoryAccount producers;
@@ -63,8 +61,8 @@ public final class ReplicaMemoryAccount {
   }
 
   /**
-   * Null unless the batch has a new producer without room. Forgetting another one early could
-   * duplicate its records.
+   * Returns why a new producer's batch is rejected for lack of memory, or null. Evicting another
+   * producer instead could let that producer's retries be appended twice.
    */
   public String refusalOf(RecordBatch batch, ProducerStates states) {
     int known = states.asMap().size();

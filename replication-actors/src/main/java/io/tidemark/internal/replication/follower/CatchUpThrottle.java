@@ -4,7 +4,9 @@ import io.tidemark.internal.replication.throttle.CatchUpScheduler;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 
 /**
- * Delays the fetches of one out-of-sync follower, so that catching up does not starve clients and in-sync replicas. The node limits both the byte rate (KIP-73) and how many lagging replicas fetch at the same time. Permission to be one of them is called a turn.
+ * Delays the fetches of one out-of-sync follower, so that catching up does not starve clients and
+ * in-sync replicas. The node limits both the byte rate (KIP-73) and how many lagging replicas fetch
+ * at the same time. Permission to be one of them is called a turn.
  *
  * <p>The first fetch requests no records, only the leader's offsets. A replica that lacks committed
  * records then waits for a turn until it has caught up once. After that it is no longer throttled,

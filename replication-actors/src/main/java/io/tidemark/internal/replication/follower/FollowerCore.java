@@ -312,7 +312,11 @@ public final class FollowerCore {
     fetcher.setTakesPushes(takes);
   }
 
-  /** A follower that cleans its log does not park before the upload, whose news could be lost. */
+  /**
+   * Sets whether the topic is compacted. Compaction waits for the leader's uploads, so the follower
+   * then avoids minutes-long fetches until it has heard of the upload. A lost response would
+   * otherwise delay compaction.
+   */
   public void setCleans(boolean isCompacted) {
     cleans = isCompacted;
   }

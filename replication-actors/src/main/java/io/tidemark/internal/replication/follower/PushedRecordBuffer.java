@@ -10,9 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Buffers records that a leader has pushed to a follower, until the follower's disk is free. For internal topics, the leader sends each append without waiting for the next fetch, as an additional response to an earlier fetch. This lowers commit latency.
+ * Buffers records that a leader has pushed to a follower, until the follower's disk is free. For
+ * internal topics, the leader sends each append without waiting for the next fetch, as an
+ * additional response to an earlier fetch. This lowers commit latency.
  *
- * <p>Invariant: pushed records are accepted only if the follower's log ends in the leader's epoch and has not been truncated since that fetch. The log is then a prefix of the leader's, so any batch that starts at its end offset is the correct continuation, however late it arrives.
+ * <p>Invariant: pushed records are accepted only if the follower's log ends in the leader's epoch
+ * and has not been truncated since that fetch. The log is then a prefix of the leader's, so any
+ * batch that starts at its end offset is the correct continuation, however late it arrives.
  */
 final class PushedRecordBuffer {
   private static final long NO_FETCH = Long.MAX_VALUE;
@@ -92,7 +96,8 @@ final class PushedRecordBuffer {
         expected = batch.nextOffset();
       }
     }
-    FetchResponse joined = next.isEmpty() ? null : lastResponse.withRecords(RecordBatches.join(next));
+    FetchResponse joined =
+        next.isEmpty() ? null : lastResponse.withRecords(RecordBatches.join(next));
     clear();
     return joined;
   }

@@ -9,7 +9,9 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Holds long-polling fetches at a replica until records arrive or their maximum wait has passed. Its size is bounded: a follower's new fetch replaces its previous one, and the number of waiting consumers is limited.
+ * Holds long-polling fetches at a replica until records arrive or their maximum wait has passed.
+ * Its size is bounded: a follower's new fetch replaces its previous one, and the number of waiting
+ * consumers is limited.
  */
 public final class DelayedFetches {
   /** Maximum number of waiting readers; further ones get an immediate answer. */

@@ -6,7 +6,9 @@ import io.tidemark.internal.replication.throttle.TokenBucket;
 import java.util.Map;
 
 /**
- * Decides who may fetch from a leader, which followers are throttled, and whether a consumer is redirected to a closer replica. These rules differ between partitions and the controller quorum, which otherwise share {@code LeaderCore}.
+ * Decides who may fetch from a leader, which followers are throttled, and whether a consumer is
+ * redirected to a closer replica. These rules differ between partitions and the controller quorum,
+ * which otherwise share {@code LeaderCore}.
  */
 public interface FetchPolicy {
   /**

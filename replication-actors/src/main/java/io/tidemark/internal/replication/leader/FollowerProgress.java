@@ -6,7 +6,9 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import java.util.UUID;
 
 /**
- * What a leader has learned from one follower's fetches in the current epoch: how far the follower's log reaches, and when it last fetched and was last caught up. The leader computes the high watermark from these offsets, and detects lagging followers from these times.
+ * What a leader has learned from one follower's fetches in the current epoch: how far the
+ * follower's log reaches, and when it last fetched and was last caught up. The leader computes the
+ * high watermark from these offsets, and detects lagging followers from these times.
  *
  * <p>Invariant: {@link #endOffset()} is an offset that was on the follower's disk when it sent its
  * last valid fetch of this epoch, or {@link #UNKNOWN}.

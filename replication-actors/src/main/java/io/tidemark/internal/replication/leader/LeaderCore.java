@@ -25,11 +25,17 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The leader's side of log replication during one leader epoch, for a partition or for the controller quorum's metadata log. It serves fetches, tells followers where their logs diverge, and treats each valid fetch as an acknowledgement of the records on that follower's disk. A {@link CommitRule} turns these acknowledgements into the high watermark.
+ * The leader's side of log replication during one leader epoch, for a partition or for the
+ * controller quorum's metadata log. It serves fetches, tells followers where their logs diverge,
+ * and treats each valid fetch as an acknowledgement of the records on that follower's disk. A
+ * {@link CommitRule} turns these acknowledgements into the high watermark.
  *
- * <p>Followers receive an append while the leader is still writing it, so that all disks work in parallel. If that write fails, the leader must give up the epoch, because it could otherwise write different records at the same offsets.
+ * <p>Followers receive an append while the leader is still writing it, so that all disks work in
+ * parallel. If that write fails, the leader must give up the epoch, because it could otherwise
+ * write different records at the same offsets.
  *
- * <p>Invariants: the high watermark never decreases, and never exceeds what is durable on the leader. No request succeeds before the start of the epoch is durably recorded in the log.
+ * <p>Invariants: the high watermark never decreases, and never exceeds what is durable on the
+ * leader. No request succeeds before the start of the epoch is durably recorded in the log.
  */
 public final class LeaderCore {
   private final int self;
@@ -281,7 +287,10 @@ public final class LeaderCore {
   public void sendLogStart(ReplicaStep step) {
     long start = writer.log().startOffset();
     for (DelayedFetch fetch :
-        delayed.take(candidate -> candidate.request().isFromReplica() && candidate.request().logStartOffset() < start)) {
+        delayed.take(
+            candidate ->
+                candidate.request().isFromReplica()
+                    && candidate.request().logStartOffset() < start)) {
       answer(fetch, step);
     }
   }
@@ -289,7 +298,9 @@ public final class LeaderCore {
   /** Answers waiting fetches that have data or news, or whose time is up. */
   public void answerDelayed(ReplicaStep step) {
     for (DelayedFetch fetch :
-        delayed.take(candidate -> isReady(candidate, step.now()) || candidate.deadlineNanos() - step.now() <= 0)) {
+        delayed.take(
+            candidate ->
+                isReady(candidate, step.now()) || candidate.deadlineNanos() - step.now() <= 0)) {
       answer(fetch, step);
     }
     pushAppend(step);
@@ -317,8 +328,9 @@ public final class LeaderCore {
   }
 
   /**
- * Sends the high watermark at once to the followers that accept pushes, because a query may be waiting for it there.
- */
+   * Sends the high watermark at once to the followers that accept pushes, because a query may be
+   * waiting for it there.
+   */
   public void pushHighWatermark(ReplicaStep step) {
     followers.forEach(
         (id, follower) -> {
@@ -331,8 +343,9 @@ public final class LeaderCore {
   }
 
   /**
- * Pushes a response to a follower. If one of its fetches is waiting, this answers that fetch, which saves a message.
- */
+   * Pushes a response to a follower. If one of its fetches is waiting, this answers that fetch,
+   * which saves a message.
+   */
   private void push(int id, FetchResponse response, ReplicaStep step) {
     FollowerProgress follower = followers.get(id);
     follower.pushes.highWatermarkSent(highWatermark);

@@ -6,7 +6,9 @@ import java.util.Deque;
 import java.util.function.LongConsumer;
 
 /**
- * Tracks the records that a leader has pushed to one follower, that is, sent without waiting for a fetch in order to lower commit latency. It limits the unacknowledged bytes, and recognizes fetches for records that are already in transit, so that they are not sent twice.
+ * Tracks the records that a leader has pushed to one follower, that is, sent without waiting for a
+ * fetch in order to lower commit latency. It limits the unacknowledged bytes, and recognizes
+ * fetches for records that are already in transit, so that they are not sent twice.
  *
  * <p>Invariant: only fetches acknowledge records, so a lost push causes a delay but no data loss.
  */
@@ -19,7 +21,7 @@ final class PushWindow {
   private final Deque<Push> unacknowledged = new ArrayDeque<>();
   private long bytes;
 
-  /** That of the last fetch; 0 while the follower takes no pushes. */
+  /** The size limit of the follower's last fetch; 0 while the follower accepts no pushes. */
   private int maxBytes;
 
   /** The records in [from, end) were pushed. Those before them were answers to fetches. */
@@ -29,8 +31,8 @@ final class PushWindow {
   private long highWatermark;
 
   /**
-   * Under steady writes, a distant follower never reaches the leader's end. It has caught up as of
-   * the last push that it acknowledges.
+   * Processes a fetch's acknowledgement. Under steady writes, a distant follower never reaches the
+   * leader's log end, so it counts as caught up as of the time when the acknowledged push was sent.
    */
   void fetched(FetchRequest request, boolean takesPushes, LongConsumer caughtUpAt) {
     maxBytes = takesPushes ? request.maxBytes() : 0;
@@ -79,7 +81,7 @@ final class PushWindow {
     }
   }
 
-  /** The last one in any answer or push. */
+  /** The high watermark that was last sent to the follower, in a response or a push. */
   long highWatermark() {
     return highWatermark;
   }

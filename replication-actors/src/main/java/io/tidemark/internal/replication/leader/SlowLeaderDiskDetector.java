@@ -5,7 +5,10 @@ import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.PauseAwareTimer;
 
 /**
- * Detects that a leader's own disk is delaying commits, so that leadership can move to a healthier node. Followers write each append in parallel with the leader, so the leader can compare its write time with theirs. If all disks are equally slow, nothing is reported, because a failover would not help.
+ * Detects that a leader's own disk is delaying commits, so that leadership can move to a healthier
+ * node. Followers write each append in parallel with the leader, so the leader can compare its
+ * write time with theirs. If all disks are equally slow, nothing is reported, because a failover
+ * would not help.
  */
 public final class SlowLeaderDiskDetector {
   private static final long NEVER = -1;

@@ -25,8 +25,9 @@ public class CatchUpScheduler {
   private static final long LONG_PAUSE_NANOS = 1_000_000_000;
 
   /**
- * The polling delay per queue position. It takes effect beyond position 1,000, and keeps a long queue from polling too often.
- */
+   * The polling delay per queue position. It takes effect beyond position 1,000, and keeps a long
+   * queue from polling too often.
+   */
   private static final long PAUSE_FOR_A_PLACE_NANOS = 1_000_000;
 
   /** The start of a turn, and the last time that its holder renewed it. */

@@ -3,7 +3,8 @@ package io.tidemark.internal.replication.throttle;
 import io.tidemark.internal.log.compaction.CleanerSizes;
 
 /**
- * Lets only one replica of a node compact its log at a time, which bounds the memory and disk bandwidth that compaction uses. Replicas get the permit in the order in which they asked.
+ * Lets only one replica of a node compact its log at a time, which bounds the memory and disk
+ * bandwidth that compaction uses. Replicas get the permit in the order in which they asked.
  *
  * <p>All replicas of a node share one object. Not thread-safe: for actors, {@code
  * replica.actor.ThreadSafeThrottle} adds the lock.

@@ -4,7 +4,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Spaces out the fetch retries that a node's followers send to each other broker, to one per millisecond. A few followers are hardly delayed, but thousands of them cannot flood a broker that is already slow to respond.
+ * Spaces out the fetch retries that a node's followers send to each other broker, to one per
+ * millisecond. A few followers are hardly delayed, but thousands of them cannot flood a broker that
+ * is already slow to respond.
  *
  * <p>All replicas of a node share one object. Callers pass the time of a common monotonic clock.
  * Not thread-safe: for actors, {@code replica.actor.ThreadSafeThrottle} adds the lock.

@@ -5,7 +5,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * A first-come, first-served queue of a node's replicas that wait for permission to catch up, restore or compact. Thousands of replicas may poll for their position, so only the first 64 positions are counted exactly and the rest are estimated, which keeps the cost of a poll constant.
+ * A first-come, first-served queue of a node's replicas that wait for permission to catch up,
+ * restore or compact. Thousands of replicas may poll for their position, so only the first 64
+ * positions are counted exactly and the rest are estimated, which keeps the cost of a poll
+ * constant.
  */
 final class ReplicaWaitQueue {
   /** So many places are counted. The others are estimated. */

@@ -35,7 +35,7 @@ public record ReplicationThrottle(
         toFollowers, fromLeaders, turns, nearTurns, restores, other, moves, retries);
   }
 
-  /** The limits for a replica that a move adds. */
+  /** Returns the limits for a replica that a partition reassignment is adding. */
   public ReplicationThrottle ofMoves() {
     TokenBucket both =
         new TokenBucket(0) {
@@ -57,7 +57,10 @@ public record ReplicationThrottle(
   /** Maximum number of turns. Each one can have two answers of 1 MiB in transit to the node. */
   public static final int MAX_TURNS = 3;
 
-  /** Their turns are short, and after a restart thousands of replicas may need one. */
+  /**
+   * How many nearly caught-up followers may fetch at once. They finish quickly, and after a restart
+   * there can be thousands.
+   */
   private static final int NEAR_TURNS = 16;
 
   /**

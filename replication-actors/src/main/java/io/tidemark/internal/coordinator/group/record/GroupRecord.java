@@ -133,8 +133,8 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       return new ClassicState(generation, protocolType, protocol, stable, byCoordinator, others);
     }
 
-    static int sizeOf(ClassicMembership.Assigned it) {
-      return it.member().estimatedBytes() + it.assignment().remaining();
+    static int sizeOf(ClassicMembership.Assigned assigned) {
+      return assigned.member().estimatedBytes() + assigned.assignment().remaining();
     }
 
     int estimatedBytes() {

@@ -12,7 +12,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Reassembles the membership of consumer groups while a coordinator replays its log. {@link MemberRecordWriter} splits a change of a large group into several records. A change whose last records were lost in a crash is ignored, so it never takes effect partially.
+ * Reassembles the membership of consumer groups while a coordinator replays its log. {@link
+ * MemberRecordWriter} splits a change of a large group into several records. A change whose last
+ * records were lost in a crash is ignored, so it never takes effect partially.
  */
 public final class MemberRecordReader {
   private static final class Large {
@@ -69,7 +71,8 @@ public final class MemberRecordReader {
       groups.put(id, new Large());
     }
     Large group = groups.get(id);
-    // Otherwise its earlier records are deleted, so the whole group follows.
+    // If the group is unknown, its earlier records were deleted, and a complete rewrite follows
+    // later in the log.
     if (group != null) {
       parts.forEach(group::apply);
     }

@@ -19,9 +19,12 @@ import java.util.function.Function;
 /**
  * Turns a consumer group's membership into records for the coordinator's log.
  *
- * <p>A small group is written as one record. A large group may exceed the maximum record size, so it is split into parts, and later changes contain only the members that differ. {@code MemberRecordReader} reassembles the group.
+ * <p>A small group is written as one record. A large group may exceed the maximum record size, so
+ * it is split into parts, and later changes contain only the members that differ. {@code
+ * MemberRecordReader} reassembles the group.
  *
- * <p>Invariant: records are created in log order, because each difference refers to the preceding state.
+ * <p>Invariant: records are created in log order, because each difference refers to the preceding
+ * state.
  */
 public final class MemberRecordWriter {
   private final int partBytes;
@@ -61,16 +64,16 @@ public final class MemberRecordWriter {
     }
     written.put(group.groupId(), group);
     List<GroupRecord> records = new ArrayList<>();
-    for (Part it : parts) {
+    for (Part part : parts) {
       records.add(
           new MembersChanged(
               group.epoch(),
               records.size(),
               parts.size(),
               whole,
-              group.with(it.members, it.classic),
-              it.removed,
-              it.removedClassic));
+              group.with(part.members, part.classic),
+              part.removed,
+              part.removedClassic));
     }
     return records;
   }
@@ -97,13 +100,13 @@ public final class MemberRecordWriter {
         before.members(),
         after.members(),
         Member::id,
-        it -> withRoom(parts, it.estimatedBytes()).members.add(it),
+        member -> withRoom(parts, member.estimatedBytes()).members.add(member),
         id -> withRoom(parts, EncodedStringSize.of(List.of(id))).removed.add(id));
     compare(
         before.classicMembers(),
         after.classicMembers(),
         MemberRecordWriter::keyOf,
-        it -> withRoom(parts, ClassicState.sizeOf(it)).classic.add(it),
+        member -> withRoom(parts, ClassicState.sizeOf(member)).classic.add(member),
         id -> withRoom(parts, EncodedStringSize.of(List.of(id))).removedClassic.add(id));
     return parts;
   }
