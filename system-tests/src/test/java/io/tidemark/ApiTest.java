@@ -1,5 +1,6 @@
 package io.tidemark;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,7 +16,9 @@ import java.lang.reflect.Type;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -32,6 +35,24 @@ class ApiTest {
   private static final Path HOME = Path.of("..");
   private static final Pattern OWN_TYPE =
       Pattern.compile("io\\.tidemark(\\.[a-z]\\w*)*\\.[A-Z][\\w$]*(?![\\w$.(])");
+
+  /**
+   * A record cannot gain a component without breaking the code that constructs or deconstructs it.
+   * Add a record here only if applications construct it, or if its components are complete by
+   * nature. Any other result should be an interface.
+   */
+  private static final String ALLOWED_RECORDS =
+      """
+      Acl Backup BackupProgress CommittableMessage Consumer.DrainingControl ConsumerEvent.Assigned
+      ConsumerEvent.Lost ConsumerEvent.OutOfRange ConsumerEvent.Revoked ConsumerEvent.Truncated
+      ConsumerRecord Header JournalMigration.Plugins NewTopic
+      ProducerBehavior.Failed ProducerBehavior.Flush
+      ProducerBehavior.Send ProducerBehavior.Sent ProducerMessage ProducerMessage.Result
+      ProducerRecord StartPosition.At StartPosition.Earliest StartPosition.Latest
+      StartPosition.Since StartPosition.Uncommitted Subscription.Assignment Subscription.Topics
+      TableChange TopicPartition TransactionResult.Aborted TransactionResult.Committed
+      TransactionResult.Unknown Transactional.Envelope Transactional.Message Versioned
+      """;
 
   private static List<String> packages;
   private static List<Class<?>> api;
@@ -84,6 +105,74 @@ class ApiTest {
       assertEquals(1, foldersOf(name).size(), name);
       assertTrue(load(name + ".package-info").isAnnotationPresent(NullMarked.class), name);
     }
+  }
+
+  @Test
+  void stages_without_a_result_complete_with_done() {
+    assertThat(
+            api.stream()
+                .flatMap(ApiTest::signatures)
+                .filter(it -> it.matches(".*(Stage|Future)<java.lang.Void>.*")))
+        .isEmpty();
+  }
+
+  @Test
+  void only_the_listed_types_are_records() {
+    assertThat(
+            api.stream()
+                .filter(Class::isRecord)
+                .map(it -> it.getCanonicalName().substring(it.getPackageName().length() + 1)))
+        .containsExactlyInAnyOrder(ALLOWED_RECORDS.split("\\s+"));
+  }
+
+  @Test
+  void each_record_component_is_documented() throws IOException {
+    Map<String, String> comments = comments();
+    List<String> missing = new ArrayList<>();
+    for (Class<?> type : api.stream().filter(Class::isRecord).toList()) {
+      String comment = comments.get(type.getCanonicalName());
+      Stream.of(type.getRecordComponents())
+          .filter(it -> !comment.contains("@param " + it.getName() + " "))
+          .forEach(it -> missing.add(type.getName() + "." + it.getName()));
+    }
+
+    assertThat(missing).as("components without @param").isEmpty();
+  }
+
+  @Test
+  void comments_name_no_internal_class() throws IOException {
+    Set<String> internal = new HashSet<>();
+    for (Path module : list(HOME)) {
+      Path sources = module.resolve("src/main/java");
+      if (Files.isDirectory(sources) && !module.endsWith("benchmarks")) {
+        try (Stream<Path> files = Files.walk(sources)) {
+          files.forEach(it -> internal.add(it.getFileName().toString().replace(".java", "")));
+        }
+      }
+    }
+    api.forEach(it -> internal.remove(it.getSimpleName()));
+    // A single capitalized word, such as "Node", counts only at the start of an inline tag.
+    Pattern className = Pattern.compile("\\b([A-Z][a-z0-9]+){2,}\\b|(?<=@(link|code) )[A-Z]\\w+");
+    List<String> found = new ArrayList<>();
+    comments()
+        .forEach(
+            (owner, comment) ->
+                className
+                    .matcher(comment)
+                    .results()
+                    .map(MatchResult::group)
+                    .filter(internal::contains)
+                    .forEach(it -> found.add(owner + " names " + it)));
+
+    assertThat(found).isEmpty();
+  }
+
+  private static Map<String, String> comments() throws IOException {
+    List<Path> sources = new ArrayList<>();
+    for (String name : packages) {
+      list(foldersOf(name).get(0)).stream().filter(Files::isRegularFile).forEach(sources::add);
+    }
+    return PublishedJavadoc.read(sources);
   }
 
   private static Stream<String> leaks(Class<?> type) {

@@ -11,9 +11,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Manages the rules that say what each client may do. {@link TidemarkAdmin#acls} returns it.
- * Brokers apply a change a moment after its call has completed. All calls fail with {@link
- * TopicException}.
+ * Manages the access control lists (ACLs) that determine what each client may do. Obtain an
+ * instance from {@link TidemarkAdmin#acls}.
+ *
+ * <pre>{@code
+ * admin.acls().create(List.of(
+ *     Acl.allow("User:billing", Acl.Operation.READ, Acl.Resource.TOPIC, "orders")));
+ * }</pre>
+ *
+ * <p>Brokers apply a change shortly after its stage completes. A stage fails with {@link
+ * TopicException} if the request is invalid, is not authorized or times out. This class is
+ * thread-safe.
  */
 public final class AclAdmin {
   private final MetadataClient metadata;
@@ -24,7 +32,9 @@ public final class AclAdmin {
     this.metadata = metadata;
   }
 
-  /** Adds up to {@value Acl#MAX_PER_MESSAGE} rules in one step. Existing ones are ignored. */
+  /**
+   * Adds up to {@value Acl#MAX_PER_MESSAGE} rules atomically. Rules that already exist are ignored.
+   */
   public CompletionStage<Done> create(List<Acl> acls) {
     return pool.deliver(
         metadata
@@ -32,7 +42,10 @@ public final class AclAdmin {
             .thenApply(done -> Done.getInstance()));
   }
 
-  /** Deletes up to {@value Acl#MAX_PER_MESSAGE} rules in one step. Unknown ones are ignored. */
+  /**
+   * Deletes up to {@value Acl#MAX_PER_MESSAGE} rules atomically. Rules that do not exist are
+   * ignored.
+   */
   public CompletionStage<Done> delete(List<Acl> acls) {
     return pool.deliver(
         metadata
@@ -40,7 +53,7 @@ public final class AclAdmin {
             .thenApply(done -> Done.getInstance()));
   }
 
-  /** All rules, sorted by principal. */
+  /** Returns all rules, sorted by principal. */
   public CompletionStage<List<Acl>> list() {
     return pool.deliver(list(new ArrayList<>()));
   }

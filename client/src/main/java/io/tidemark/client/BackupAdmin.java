@@ -22,12 +22,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Takes, lists, checks and restores backups. {@link TidemarkAdmin#backups} returns it. The nodes do
- * the work, so they must be able to reach the store; this client need not.
+ * Takes, lists, verifies and restores backups. Obtain an instance from {@link
+ * TidemarkAdmin#backups}.
  *
- * <p>All calls fail with {@link BackupException}. They have no time limit as long as the controller
- * answers. The work goes on when the client stops, and the same call then waits for it again. A
- * {@code progress} function is called about ten times a second.
+ * <pre>{@code
+ * CompletionStage<Backup> backup =
+ *     admin.backups().take(progress -> System.out.println(progress.step()));
+ * }</pre>
+ *
+ * <p>The nodes do the work, so only they need access to the backup store. An operation has no
+ * timeout as long as the controller keeps answering. It continues if the client stops, and
+ * repeating the call waits for it again. A {@code progress} callback is called about ten times a
+ * second.
+ *
+ * <p>Stages fail with {@link BackupException}. This class is thread-safe.
  */
 public final class BackupAdmin {
 
@@ -43,11 +51,11 @@ public final class BackupAdmin {
   }
 
   /**
-   * Takes a backup, and completes when all of it is in the store. It has every record that was
-   * committed before this call. An open transaction delays it until the transaction ends.
+   * Takes a backup of every record that was committed before this call, and completes when the
+   * whole backup is in the store. An open transaction delays the backup until the transaction ends.
    *
-   * <p>A partition that stays unavailable may be in it as in the last backup. The last step that
-   * {@code progress} gets, and {@link #status}, then name that partition.
+   * <p>If a partition stays unavailable, the backup may contain that partition as of the previous
+   * backup. The last progress report and {@link #status} then name the partition.
    */
   public CompletionStage<Backup> take(Consumer<BackupProgress> progress) {
     return pool.deliver(
@@ -55,9 +63,9 @@ public final class BackupAdmin {
   }
 
   /**
-   * The complete backups of all clusters in a store, oldest first.
+   * Returns the complete backups of all clusters in a store, oldest first.
    *
-   * @param url empty for the cluster's own store
+   * @param url the store's URL, or an empty string for the cluster's own store
    */
   public CompletionStage<List<Backup>> list(String url) {
     return pool.deliver(
@@ -65,10 +73,11 @@ public final class BackupAdmin {
   }
 
   /**
-   * Reads and checks every object that a backup in the store needs. The leaders then upload the
-   * lost records of the cluster's last backup again.
+   * Reads and checks every object that the backups in a store depend on. Corrupt or missing objects
+   * are reported in the result. If they belong to this cluster's latest backup, the partition
+   * leaders upload their records again.
    *
-   * @param url empty for the cluster's own store
+   * @param url the store's URL, or an empty string for the cluster's own store
    */
   public CompletionStage<BackupCheckResult> verify(String url, Consumer<BackupProgress> progress) {
     return pool.deliver(
@@ -76,11 +85,13 @@ public final class BackupAdmin {
   }
 
   /**
-   * Restores a cluster or a topic, and completes with the backup that was used when all partitions
-   * have leaders. It never overwrites data: a whole cluster is restored only where no topic has a
-   * record, and no entity has used the journal. Applications use the setting {@code
-   * tidemark.restore.from} instead. Retention and compaction of the restored topics wait for {@link
-   * #finishRestore}.
+   * Restores a cluster or a single topic. The stage completes with the backup that was used, once
+   * all restored partitions have leaders. Retention and compaction of the restored topics stay
+   * paused until {@link #finishRestore}.
+   *
+   * <p>A restore never overwrites data, so a whole cluster can be restored only while no topic has
+   * a record and no entity has used the journal. An application that embeds its nodes should set
+   * {@code tidemark.restore.from} instead.
    */
   public CompletionStage<Backup> restore(
       RestoreOptions restore, Consumer<BackupProgress> progress) {
@@ -88,9 +99,9 @@ public final class BackupAdmin {
   }
 
   /**
-   * Lets retention, compaction and the expiry of groups run again after a restore, and timers,
-   * calls, jobs and outboxes after a rehearsal. <b>Records that are older than their topic's
-   * retention are then deleted.</b> Fails while a restore runs.
+   * Resumes the work that a restore has paused: retention, compaction, the expiry of consumer
+   * groups, and any paused timers, external calls, jobs and outboxes. <b>Records that are older
+   * than their topic's retention time are then deleted.</b> Fails while a restore is running.
    */
   public CompletionStage<Done> finishRestore() {
     return pool.deliver(
@@ -98,9 +109,9 @@ public final class BackupAdmin {
   }
 
   /**
-   * Stops the running restore, if there is one, and fails the calls that wait for it. The half copy
-   * of a topic is deleted. A half restored cluster stays closed: start its nodes again with empty
-   * directories.
+   * Cancels the running restore, if there is one, and fails the stages that are waiting for it. A
+   * partly restored topic is deleted. A partly restored cluster keeps rejecting requests, and its
+   * nodes must be restarted with empty data directories.
    */
   public CompletionStage<Done> cancelRestore() {
     return pool.deliver(
@@ -108,7 +119,7 @@ public final class BackupAdmin {
             .thenApply(done -> Done.getInstance()));
   }
 
-  /** Whether backups are on, and how old the last complete one is. */
+  /** Returns whether continuous backup is enabled, and the time of the last complete backup. */
   public CompletionStage<ContinuousBackupStatus> status() {
     return pool.deliver(
         require(new ControllerRequest.DescribeBackups())

@@ -3,14 +3,19 @@ package io.tidemark.client;
 import akka.Done;
 import java.util.concurrent.CompletionStage;
 
-/** A position that a consumer group can commit. */
+/**
+ * One or more offsets that can be committed to record a consumer group's progress. In a stream,
+ * prefer {@link Committer}, which commits in batches.
+ */
 public interface Committable {
 
   /**
-   * Commits that all records up to here are processed. Completes when the coordinator has committed
-   * it. It also completes when the partition has moved to another member meanwhile; that member
-   * reads the records again. Fails with {@link GroupException} when the coordinator does not answer
-   * for a long time. Use {@link Committer} to commit in batches.
+   * Marks all records up to this position as processed, and completes when the group's coordinator
+   * has stored the offset. If the partition has moved to another member in the meantime, the stage
+   * also completes, and that member reads the records again.
+   *
+   * <p>Fails with {@link GroupException} if the coordinator does not answer within the commit
+   * timeout, or the consumer has already shut down.
    */
   CompletionStage<Done> commit();
 }

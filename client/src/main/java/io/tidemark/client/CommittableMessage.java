@@ -1,5 +1,10 @@
 package io.tidemark.client;
 
-/** A record with the offset to commit after it is processed. */
+/**
+ * An element of {@link Consumer#committableSource}.
+ *
+ * @param record the record to process
+ * @param committableOffset the offset to commit once the record has been processed
+ */
 public record CommittableMessage<K, V>(
     ConsumerRecord<K, V> record, CommittableOffset committableOffset) {}

@@ -9,7 +9,10 @@ import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The position after a record. After committing it, the group continues there. */
+/**
+ * The position of a consumed record. Once it is committed, the group resumes after that record. A
+ * commit also covers all earlier records of the partition, so commit offsets in order.
+ */
 public final class CommittableOffset implements Committable {
   private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
 
@@ -34,11 +37,14 @@ public final class CommittableOffset implements Committable {
     this.number = order.next();
   }
 
+  /** Returns the partition from which the record was read. */
   public TopicPartition partition() {
     return partition;
   }
 
-  /** The record's offset. */
+  /**
+   * Returns the offset of the record itself, rather than the offset at which the group will resume.
+   */
   public long offset() {
     return offset;
   }

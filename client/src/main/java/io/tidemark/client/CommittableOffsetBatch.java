@@ -10,7 +10,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** The highest offset of each partition, from one or several consumers. */
+/**
+ * Combines offsets so that they can be committed with one request per consumer. Only the highest
+ * offset of each partition is kept.
+ */
 public final class CommittableOffsetBatch implements Committable {
   private final Map<ConsumerHandle, Map<PartitionId, CommittedOffset>> furthest;
   private final int size;
@@ -20,6 +23,10 @@ public final class CommittableOffsetBatch implements Committable {
     this.size = builder.size;
   }
 
+  /**
+   * Creates a batch from offsets, which may belong to different partitions and consumers.
+   * Committing an empty batch has no effect.
+   */
   public static CommittableOffsetBatch of(List<CommittableOffset> offsets) {
     Builder batch = new Builder();
     offsets.forEach(batch::add);
@@ -64,7 +71,7 @@ public final class CommittableOffsetBatch implements Committable {
     }
   }
 
-  /** Number of offsets that were combined in this batch. */
+  /** Returns the number of offsets that were combined into this batch. */
   public int size() {
     return size;
   }

@@ -8,18 +8,23 @@ import akka.stream.javadsl.Sink;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Commits offsets in batches. Each batch waits for the previous commit, and offsets that arrive
- * meanwhile go into the next batch. Delivery is at-least-once: after a failure, records without a
- * committed offset are read again. When the stream fails or is cancelled, the open batch is still
- * committed.
+ * Provides stream stages that commit offsets in batches. See {@link Consumer} for an example.
  *
- * <p>The stream fails if a partition's offsets come out of order or with a gap; see {@link
- * CommitterSettings#withGapsAllowed}.
+ * <p>Only one commit is in progress at a time, and offsets that arrive meanwhile join the next
+ * batch. The open batch is committed even if the stream fails or is cancelled. Delivery is
+ * at-least-once, because records without a committed offset are read again after a failure.
+ *
+ * <p>Committing an offset too early could skip unprocessed records, so the stream fails if a
+ * partition's offsets arrive out of order or with a gap. If the stream drops messages on purpose,
+ * use {@link CommitterSettings#withGapsAllowed}.
  */
 public final class Committer {
   private Committer() {}
 
-  /** Emits each batch after it is committed. */
+  /**
+   * Returns a flow that emits each batch after committing it. A failed commit fails the stream with
+   * {@link GroupException}.
+   */
   public static Flow<CommittableOffset, CommittableOffsetBatch, NotUsed> batchFlow(
       CommitterSettings settings) {
     return Flow.<CommittableOffset>create()
@@ -27,12 +32,15 @@ public final class Committer {
         .mapAsync(1, batch -> batch.commit().thenApply(done -> batch));
   }
 
-  /** Emits one element for each committed batch. */
+  /** Like {@link #batchFlow}, but emits {@code Done} for each committed batch. */
   public static Flow<CommittableOffset, Done, NotUsed> flow(CommitterSettings settings) {
     return batchFlow(settings).map(batch -> Done.getInstance());
   }
 
-  /** Completes when all offsets are committed. Fails with the first commit that fails. */
+  /**
+   * Returns a sink whose stage completes when the stream has ended and all offsets are committed.
+   * The stage fails if the stream or a commit fails.
+   */
   public static Sink<CommittableOffset, CompletionStage<Done>> sink(CommitterSettings settings) {
     return flow(settings).toMat(Sink.ignore(), Keep.right());
   }

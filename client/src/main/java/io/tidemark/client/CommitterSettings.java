@@ -7,10 +7,12 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * Settings for committing offsets in batches. They come from {@code tidemark.committer} in the
- * actor system's configuration, and the {@code with} methods override them. After a failure,
- * records whose offsets are not committed are processed again. Each method throws an {@link
- * IllegalArgumentException} with the setting, its value and the allowed values.
+ * Immutable settings for a {@link Committer}. Larger batches need fewer requests, but more records
+ * are processed again after a failure.
+ *
+ * <p>The defaults come from {@code tidemark.committer}, and each {@code with} method returns a
+ * modified copy. An invalid value causes an {@link IllegalArgumentException} that names the setting
+ * and its range.
  */
 public final class CommitterSettings {
   /** Path of the settings in an actor system's configuration. */
@@ -26,28 +28,33 @@ public final class CommitterSettings {
     this.checked = new CommitterConfig(config);
   }
 
-  /** Reads {@code tidemark.committer} from the configuration of the client's actor system. */
+  /**
+   * Creates settings from {@code tidemark.committer} in the configuration of the client's actor
+   * system.
+   */
   public static CommitterSettings create(TidemarkClient client) {
     return create(Objects.requireNonNull(client, "client").config().getConfig(CONFIG_PATH));
   }
 
   /**
-   * @param config must contain all settings of {@code tidemark.committer}
+   * Creates settings from a configuration section of your own.
+   *
+   * @param config a section with all the keys of {@code tidemark.committer}
    */
   public static CommitterSettings create(Config config) {
     return new CommitterSettings(Objects.requireNonNull(config, "config"), false);
   }
 
   /**
-   * Commits when this many offsets are waiting; 1 to 1000000. A batch can have up to a hundred
-   * times as many while the previous commit is in progress.
+   * Sets how many waiting offsets trigger a commit, from 1 to 1,000,000. While the previous commit
+   * is in progress, a batch can grow to a hundred times this size.
    */
   public CommitterSettings withMaxBatch(int offsets) {
     return new CommitterSettings(
         config.withValue("max-batch", ConfigValueFactory.fromAnyRef(offsets)), allowsGaps);
   }
 
-  /** Commits after this time even if the batch is not full; 1 ms to 1 h. */
+  /** Sets the time after which a batch is committed even if it is not full, from 1 ms to 1 hour. */
   public CommitterSettings withMaxInterval(Duration interval) {
     long millis = Objects.requireNonNull(interval, "max-interval").toMillis();
     return new CommitterSettings(
@@ -56,8 +63,8 @@ public final class CommitterSettings {
   }
 
   /**
-   * For a stream that keeps the order but drops messages, as {@code filter} and a resuming
-   * supervision do. A missing offset then counts as done.
+   * Treats missing offsets as processed. Use this for a stream that preserves order but drops
+   * messages, for example with {@code filter} or a resuming supervision strategy.
    */
   public CommitterSettings withGapsAllowed() {
     return new CommitterSettings(config, true);

@@ -20,11 +20,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sources that read topics, alone or as a member of a consumer group. They follow the partitions'
- * leaders, and fetch only a little more than the stream consumes. A record that cannot be
- * deserialized fails the stream with its topic, partition and offset. The stream skips it instead
- * if its supervision strategy resumes; {@link ConsumerSettings#withBadRecords} offers other
- * choices. If a topic does not exist, the stream fails after 30 s.
+ * Provides sources that read topics, either alone or as a member of a consumer group. The API
+ * follows Alpakka Kafka.
+ *
+ * <pre>{@code
+ * var settings = ConsumerSettings.create(client, Deserializer.string(), Deserializer.string())
+ *     .withGroupId("billing");
+ * var control = Consumer.committableSource(settings, Subscriptions.topics("orders"))
+ *     .mapAsync(1, message ->
+ *         bill(message.record()).thenApply(done -> message.committableOffset()))
+ *     .toMat(Committer.sink(CommitterSettings.create(client)), Consumer::createDrainingControl)
+ *     .run(system);
+ * }</pre>
+ *
+ * <p>The sources follow leader changes automatically, and respect backpressure by fetching only a
+ * little ahead of the stream. If a topic does not exist, the stream fails after 30 seconds.
+ *
+ * <p>A record that cannot be deserialized fails the stream with a {@link
+ * io.tidemark.serialization.SerializationException}, unless the supervision strategy resumes. See
+ * {@link ConsumerSettings#withBadRecords} for alternatives.
  */
 public final class Consumer {
   /** More partitions than a cluster can have. */
@@ -35,8 +49,11 @@ public final class Consumer {
   private Consumer() {}
 
   /**
-   * Stops a running consumer. The coordinated shutdown also shuts down a consumer that uses a
-   * group, and waits at most 2 s for its commits.
+   * Stops a running consumer. As in Alpakka Kafka, {@link #stop} only ends the flow of records,
+   * whereas {@link #shutdown} ends the consumer. Both may be called repeatedly.
+   *
+   * <p>Coordinated shutdown and {@link TidemarkClient#stop} also shut down consumers that use a
+   * group, and give them at most 2 seconds to commit.
    */
   public interface Control {
 
@@ -64,7 +81,12 @@ public final class Consumer {
     }
   }
 
-  /** A control that also has the stream's completion, see {@link #createDrainingControl}. */
+  /**
+   * Combines a consumer's control with the completion of its stream, for a graceful shutdown.
+   *
+   * @param control the materialized value of the consumer's source
+   * @param streamCompletion the materialized value of the stream's sink
+   */
   public record DrainingControl<T>(Control control, CompletionStage<T> streamCompletion) {
 
     /**
@@ -76,13 +98,23 @@ public final class Consumer {
     }
   }
 
-  /** Use it as {@code toMat(sink, Consumer::createDrainingControl)}. */
+  /**
+   * Combines the materialized values of a source and a sink, as in {@code toMat(sink,
+   * Consumer::createDrainingControl)}.
+   */
   public static <T> DrainingControl<T> createDrainingControl(
       Control control, CompletionStage<T> streamCompletion) {
     return new DrainingControl<>(control, streamCompletion);
   }
 
-  /** Records without commits. A member of a group always starts at the group's committed offset. */
+  /**
+   * Returns a source of records that does not commit its progress, for applications that store
+   * offsets themselves or need none. A member of a group always starts at the group's committed
+   * offset.
+   *
+   * @throws IllegalArgumentException if the subscription is to topics and the settings have no
+   *     group ID
+   */
   public static <K, V> Source<ConsumerRecord<K, V>, Control> plainSource(
       ConsumerSettings<K, V> settings, Subscription subscription) {
     return feeds(settings, subscription, Commits.NONE)
@@ -91,8 +123,10 @@ public final class Consumer {
   }
 
   /**
-   * Records with their offsets, to be committed after processing. Delivery is at-least-once, even
-   * when partitions move between members or nodes fail.
+   * Returns a source of records with offsets to commit after processing. Delivery is at-least-once,
+   * even when partitions move between members or nodes fail.
+   *
+   * @throws IllegalArgumentException if the settings have no group ID
    */
   public static <K, V> Source<CommittableMessage<K, V>, Control> committableSource(
       ConsumerSettings<K, V> settings, Subscription subscription) {
@@ -102,9 +136,11 @@ public final class Consumer {
   }
 
   /**
-   * Emits one source for each partition that this consumer gets. A source completes when its
-   * partition moves to another member. Run every source: otherwise nobody reads its partition. A
-   * second run continues after the last commit.
+   * Emits a separate source for each partition that is assigned to this consumer. Such a source
+   * completes when its partition moves to another member. Run every emitted source, because no
+   * other member reads that partition. Running a source again resumes after the last commit.
+   *
+   * @throws IllegalArgumentException if the settings have no group ID
    */
   public static <K, V>
       Source<Pair<TopicPartition, Source<CommittableMessage<K, V>, NotUsed>>, Control>

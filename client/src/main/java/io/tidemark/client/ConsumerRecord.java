@@ -6,16 +6,21 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A committed record.
+ * A record that was read from a partition.
  *
- * @param nextOffset where to continue after this record. It is {@code offset + 1}, or higher if
- *     markers, aborted records or removed offsets follow in the same fetch (KIP-1094)
+ * @param topic the topic's name
+ * @param partition the partition number, starting at 0
+ * @param offset the record's position in the partition, starting at 0
+ * @param nextOffset the offset at which to resume after this record. It is {@code offset + 1}, or
+ *     higher if transaction markers, aborted records or removed offsets follow in the same fetch
+ *     (KIP-1094)
  * @param leaderEpoch the leader epoch in which the record was written
- * @param timestamp milliseconds since the epoch
- * @param key null for none
- * @param value null for none
- * @param topicId tells this topic from earlier and later ones with its name; null only in records
- *     that an application has made
+ * @param timestamp the record's time in milliseconds since the epoch
+ * @param key the key, or null if the record has none
+ * @param value the value, or null if the record has none, as in a tombstone
+ * @param headers the headers in the order in which they were written, possibly empty
+ * @param topicId distinguishes the topic from earlier and later topics of the same name. It is null
+ *     only in records that an application has constructed
  */
 public record ConsumerRecord<K, V>(
     String topic,
@@ -29,7 +34,7 @@ public record ConsumerRecord<K, V>(
     List<Header> headers,
     @Nullable UUID topicId) {
 
-  /** Without a topic ID, for tests. */
+  /** Creates a record without a topic ID, for testing code that processes records. */
   public ConsumerRecord(
       String topic,
       int partition,

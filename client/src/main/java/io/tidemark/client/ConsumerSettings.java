@@ -13,10 +13,11 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Settings for consumers. They come from {@code tidemark.consumer} in the actor system's
- * configuration, and the {@code with} methods override them. Each method throws an {@link
- * IllegalArgumentException} with the setting, its value and the allowed values, or a {@link
- * NullPointerException} with the setting's name if the value is null.
+ * Immutable settings for a {@link Consumer} or a {@link Table}.
+ *
+ * <p>The defaults come from {@code tidemark.consumer}, and each {@code with} method returns a
+ * modified copy. An invalid value causes an {@link IllegalArgumentException} that names the setting
+ * and its range, and null causes a {@link NullPointerException}.
  */
 public final class ConsumerSettings<K, V> {
   /** Path of the settings in an actor system's configuration. */
@@ -24,9 +25,14 @@ public final class ConsumerSettings<K, V> {
 
   /** Where reading continues when the next offset is missing in the log. */
   public enum OffsetReset {
+    /** Continue at the oldest available record. */
     EARLIEST,
+    /** Continue at the end of the partition, skipping the existing records. */
     LATEST,
-    /** The stream fails. */
+    /**
+     * Fail the stream with {@link NoOffsetForPartitionException}, {@link OffsetOutOfRangeException}
+     * or {@link LogTruncationException}.
+     */
     FAIL
   }
 
@@ -66,7 +72,10 @@ public final class ConsumerSettings<K, V> {
         BadRecords.valueOf(checked.badRecords().toUpperCase(Locale.ROOT).replace('-', '_'));
   }
 
-  /** Reads {@code tidemark.consumer} from the configuration of the client's actor system. */
+  /**
+   * Creates settings from {@code tidemark.consumer} in the configuration of the client's actor
+   * system.
+   */
   public static <K, V> ConsumerSettings<K, V> create(
       TidemarkClient client, Deserializer<K> keys, Deserializer<V> values) {
     Config config = Objects.requireNonNull(client, "client").config().getConfig(CONFIG_PATH);
@@ -74,7 +83,9 @@ public final class ConsumerSettings<K, V> {
   }
 
   /**
-   * @param config must contain all settings of {@code tidemark.consumer}
+   * Creates settings from a configuration section of your own.
+   *
+   * @param config a section with all the keys of {@code tidemark.consumer}
    */
   public static <K, V> ConsumerSettings<K, V> create(
       TidemarkClient client, Config config, Deserializer<K> keys, Deserializer<V> values) {
@@ -98,7 +109,10 @@ public final class ConsumerSettings<K, V> {
     return with(name, Objects.requireNonNull(value, name).toMillis() + " ms");
   }
 
-  /** The consumer group; empty for none. */
+  /**
+   * Sets the consumer group, which is required for committing offsets and for subscribing to
+   * topics. An empty string means no group.
+   */
   public ConsumerSettings<K, V> withGroupId(String id) {
     return with("group-id", id);
   }
@@ -114,9 +128,9 @@ public final class ConsumerSettings<K, V> {
   }
 
   /**
-   * Where a group starts that has no committed offset, and where reading continues when the log no
-   * longer has the next record. After an unclean leader election has replaced records, EARLIEST and
-   * LATEST continue at the first replaced record (KIP-320).
+   * Sets where reading starts if the group has no committed offset, or if the log no longer has the
+   * next record. After an unclean leader election has replaced records, both {@code EARLIEST} and
+   * {@code LATEST} continue at the first replaced record (KIP-320).
    */
   public ConsumerSettings<K, V> withOffsetReset(OffsetReset policy) {
     return with(
@@ -125,8 +139,8 @@ public final class ConsumerSettings<K, V> {
   }
 
   /**
-   * How to handle a record whose key or value cannot be deserialized. For DEAD_LETTER, call {@link
-   * #withDeadLetterTopic} before this method or instead of it.
+   * Sets how to handle a record whose key or value cannot be deserialized. {@code DEAD_LETTER}
+   * needs a topic, so call {@link #withDeadLetterTopic} to choose that policy.
    */
   public ConsumerSettings<K, V> withBadRecords(BadRecords policy) {
     return with(
@@ -148,58 +162,71 @@ public final class ConsumerSettings<K, V> {
     return with("dead-letter-topic", topic).withBadRecords(BadRecords.DEAD_LETTER);
   }
 
-  /** Maximum size of one fetch from a partition; from 1 KiB to the maximum remoting frame size. */
+  /**
+   * Sets the maximum size of one fetch from a partition, from 1 KiB to 1 GiB. A value above the
+   * transport's maximum message size is reduced to fit.
+   */
   public ConsumerSettings<K, V> withFetchMaxBytes(int bytes) {
     return with("fetch-max-bytes", bytes);
   }
 
-  /** Number of fetched answers per partition that may wait for the stream; 1 to 1000. */
+  /**
+   * Sets how many fetch responses per partition may be buffered ahead of the stream, from 1 to
+   * 1,000.
+   */
   public ConsumerSettings<K, V> withPrefetch(int fetches) {
     return with("prefetch", fetches);
   }
 
   /**
-   * Memory for fetched records of all partitions that the stream has not consumed yet; 1 MiB to 1
-   * TiB. Counts batches in their stored size. One additional answer per partition may exceed the
-   * limit.
+   * Sets the memory for fetched records that the stream has not consumed yet, from 1 MiB to 1 TiB
+   * for all partitions together. Batches count with their stored size, and each partition may
+   * exceed the limit by one fetch response.
    */
   public ConsumerSettings<K, V> withBufferMemory(long bytes) {
     return with("buffer-memory", bytes);
   }
 
-  /** Time between two heartbeats; from 50 ms to half of the session timeout. */
+  /**
+   * Sets the time between heartbeats to the group's coordinator, from 50 ms to half of the session
+   * timeout.
+   */
   public ConsumerSettings<K, V> withHeartbeatInterval(Duration interval) {
     return with("heartbeat-interval", interval);
   }
 
-  /** A member without a heartbeat for this long loses its partitions; 1 s to 5 min. */
+  /**
+   * Sets how long a member can go without a heartbeat before it loses its partitions, from 1 second
+   * to 5 minutes.
+   */
   public ConsumerSettings<K, V> withSessionTimeout(Duration timeout) {
     return with("session-timeout", timeout);
   }
 
   /**
-   * Before a partition moves to another member, or the consumer ends, its records have this long to
-   * be committed; up to 1 h.
+   * Sets how long the consumer waits for emitted records to be committed before it gives up a
+   * partition or shuts down, from zero to 1 hour.
    */
   public ConsumerSettings<K, V> withDrainTimeout(Duration timeout) {
     return with("drain-timeout", timeout);
   }
 
-  /** How long a commit is retried; 1 s to 1 h. */
+  /** Sets how long a commit is retried before it fails, from 1 second to 1 hour. */
   public ConsumerSettings<K, V> withCommitTimeout(Duration timeout) {
     return with("commit-timeout", timeout);
   }
 
   /**
-   * Sets a listener for the consumer's events. Several threads call it. The event's partition waits
-   * until it returns; a revoked one at most for the drain timeout. The stream fails if it throws.
+   * Sets the listener for the consumer's events. The listener must be thread-safe, and the stream
+   * fails if it throws. The affected partition waits for the listener to return, although a revoked
+   * partition waits no longer than the drain timeout.
    */
   public ConsumerSettings<K, V> withListener(Consumer<ConsumerEvent> newListener) {
     return new ConsumerSettings<>(
         client, keys, values, config, Objects.requireNonNull(newListener, "listener"));
   }
 
-  /** Whether the consumer sees the records of open and aborted transactions. */
+  /** Sets whether the consumer sees the records of open and aborted transactions. */
   public ConsumerSettings<K, V> withIsolationLevel(IsolationLevel level) {
     return with(
         "isolation-level",

@@ -25,12 +25,12 @@ public final class LogTruncationException extends TidemarkException {
     this.lastEpoch = found.lastEpoch();
   }
 
-  /** The offset to be read next. */
+  /** Returns the offset that would have been read next. */
   public long offset() {
     return offset;
   }
 
-  /** The first offset that may have a different record now. */
+  /** Returns the first offset whose record may differ from the record that was read. */
   public long divergesAt() {
     return divergesAt;
   }

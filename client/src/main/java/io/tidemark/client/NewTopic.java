@@ -7,10 +7,21 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * A topic to create.
+ * Specifies a topic for {@link TidemarkAdmin#createTopic} or {@link TidemarkClient#ensureTopic}.
+ * The controller validates the values when it creates the topic.
  *
- * @param assignment the brokers of each partition, with the preferred leader first; empty lets the
- *     controller choose
+ * <pre>{@code
+ * NewTopic prices = NewTopic.of("prices", 6).withConfigs(Map.of("cleanup-policy", "compact"));
+ * }</pre>
+ *
+ * @param name the topic's name
+ * @param partitions the number of partitions, at least 1
+ * @param replicationFactor the number of replicas of each partition, from 1 to the number of
+ *     brokers, or {@link #DEFAULT_REPLICAS}
+ * @param assignment the broker IDs for each partition, with the preferred leader first, or an empty
+ *     list to let the controller choose
+ * @param configs the topic's settings, such as {@code retention-time}, {@code cleanup-policy} or
+ *     {@code min-insync-replicas}. Omitted settings come from {@code tidemark.topic-defaults}
  */
 public record NewTopic(
     String name,
@@ -21,26 +32,33 @@ public record NewTopic(
   /** The replication factor of {@link #of(String, int)}. */
   public static final int DEFAULT_REPLICAS = -1;
 
-  /** Rejects null in the assignment and the settings. */
+  /**
+   * Copies the assignment and the settings.
+   *
+   * @throws NullPointerException if either contains null
+   */
   public NewTopic {
     assignment = assignment.stream().map(List::copyOf).toList();
     configs = Map.copyOf(configs);
   }
 
   /**
-   * A topic with three replicas. A smaller cluster gives it one on each node, and adds the others
-   * when it grows.
+   * Specifies a topic with three replicas. A smaller cluster places one replica on each node, and
+   * adds the missing replicas as it grows.
    */
   public static NewTopic of(String name, int partitions) {
     return of(name, partitions, DEFAULT_REPLICAS);
   }
 
-  /** A topic whose replicas the controller places. */
+  /** Specifies a topic with a fixed number of replicas, which the controller places. */
   public static NewTopic of(String name, int partitions, int replicationFactor) {
     return new NewTopic(name, partitions, replicationFactor, List.of(), Map.of());
   }
 
-  /** A topic with these brokers for each partition. */
+  /**
+   * Specifies a topic with an explicit list of broker IDs for each partition, with the preferred
+   * leader first.
+   */
   public static NewTopic assigned(String name, List<List<Integer>> assignment) {
     return new NewTopic(
         name,
@@ -50,7 +68,7 @@ public record NewTopic(
         Map.of());
   }
 
-  /** The same topic with these settings. */
+  /** Returns a copy whose settings are replaced by the given settings. */
   public NewTopic withConfigs(Map<String, String> settings) {
     return new NewTopic(name, partitions, replicationFactor, assignment, settings);
   }

@@ -19,6 +19,7 @@ public final class OffsetOutOfRangeException extends TidemarkException {
     this.offset = offset;
   }
 
+  /** Returns the requested offset, which is not in the log. */
   public long offset() {
     return offset;
   }

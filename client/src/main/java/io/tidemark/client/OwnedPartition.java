@@ -1,14 +1,16 @@
 package io.tidemark.client;
 
 import akka.NotUsed;
+import akka.annotation.ApiMayChange;
 import akka.stream.javadsl.Flow;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * A partition that a member of a group reads by its own means; see {@link
- * Transactional#partitions}.
+ * A partition that is assigned to this member of a group, and that the application reads by its own
+ * means. It is emitted by {@link Transactional#partitions}.
  */
+@ApiMayChange
 public final class OwnedPartition {
   private final PartitionFeed feed;
 
@@ -16,31 +18,36 @@ public final class OwnedPartition {
     this.feed = feed;
   }
 
+  /** Returns the assigned partition. */
   public TopicPartition partition() {
     return feed.partition();
   }
 
-  /** The next offset to read, as the group had committed it; 0 without one. */
+  /** Returns the group's committed offset, at which reading should start, or 0 if there is none. */
   public long startOffset() {
     return feed.start() instanceof StartPosition.At at ? at.offset() : 0;
   }
 
-  /** The leader epoch of the record before that offset; −1 when unknown. */
+  /** Returns the leader epoch of the record before {@link #startOffset}, or -1 if it is unknown. */
   public int startEpoch() {
     return feed.start() instanceof StartPosition.At at ? at.lastEpoch() : -1;
   }
 
-  /** Completes when the partition begins to move to another member. */
+  /**
+   * Returns a flow that passes elements through, and completes when the partition begins to move to
+   * another member.
+   */
   public <T> Flow<T, T, NotUsed> whileOwned() {
     return feed.untilStopped();
   }
 
   /**
-   * Notes that the records below an offset are read. Commit the result, because the partition waits
-   * for that before it moves.
+   * Reports that all records below an offset have been read. Commit the result with {@link
+   * Transaction#sendOffset}, because the partition waits for that commit before it moves.
    *
-   * @param leaderEpoch of the record before the offset
-   * @return empty if the partition is already moving; then drop the records
+   * @param leaderEpoch the leader epoch of the record before the offset
+   * @return the offset to commit, or empty if the partition is already moving, in which case the
+   *     records must be discarded
    */
   public Optional<PartitionOffset> readUpTo(long offset, int leaderEpoch) {
     ConsumerRecord<?, ?> last =

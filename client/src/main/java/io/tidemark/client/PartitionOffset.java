@@ -3,7 +3,10 @@ package io.tidemark.client;
 import io.tidemark.client.internal.consumer.OffsetGapDetector;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The offset of a consumed record. Only a transaction can commit it. */
+/**
+ * The position of a record from {@link Transactional#source}. It can be committed only as part of a
+ * transaction.
+ */
 public final class PartitionOffset {
   /** Counts the offsets of one feed. Those in the log cannot show a gap: they have their own. */
   static final class OffsetCounters {
@@ -35,10 +38,12 @@ public final class PartitionOffset {
     hasRecords = true;
   }
 
+  /** Returns the partition from which the record was read. */
   public TopicPartition partition() {
     return read.partition();
   }
 
+  /** Returns the record's offset. */
   public long offset() {
     return read.offset();
   }

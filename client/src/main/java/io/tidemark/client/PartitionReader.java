@@ -29,10 +29,18 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one partition up to the high watermark. It follows the partition's leader, and answers
- * calls one after the other. A call without an answer within {@code tidemark.client.api-timeout}
- * fails with a {@link ReadException} that contains the reason. After {@link #stop}, or when the
- * actor system has ended, all calls fail with an {@link IllegalStateException}.
+ * Looks up offsets in one partition and reads its raw records, up to the high watermark. Most
+ * applications read with a {@link Consumer} instead.
+ *
+ * <pre>{@code
+ * CompletionStage<Long> end = client.reader("orders", 0)
+ *     .thenCompose(reader -> reader.latest().whenComplete((offset, failure) -> reader.stop()));
+ * }</pre>
+ *
+ * <p>A reader is thread-safe, follows leader changes, and handles one request at a time. A request
+ * that gets no answer within {@code tidemark.client.api-timeout} fails with {@link ReadException}.
+ * Once the reader, its client or the actor system has stopped, requests fail with {@link
+ * IllegalStateException}.
  */
 public final class PartitionReader {
   private static final int FETCH_BYTES = 1 << 20;
@@ -87,23 +95,23 @@ public final class PartitionReader {
                 .formatted(topic, partition)));
   }
 
-  /** The first available offset. */
+  /** Returns the first offset that is still in the log. */
   public CompletionStage<Long> earliest() {
     return pool.deliver(find(Position.EARLIEST, -1));
   }
 
   /**
-   * The offset after the last committed record. With READ_COMMITTED it is not above the first open
-   * transaction.
+   * Returns the offset after the last committed record. With {@code READ_COMMITTED}, the result
+   * does not go beyond the start of the first open transaction.
    */
   public CompletionStage<Long> latest() {
     return pool.deliver(find(Position.LATEST, -1));
   }
 
   /**
-   * The offset of the first committed record with this timestamp or a later one; empty when there
-   * is none yet. Fails with an {@link IllegalArgumentException} for a time that cannot be expressed
-   * in milliseconds since the epoch, such as {@link Instant#MIN}.
+   * Returns the offset of the first committed record whose timestamp is at or after the given time,
+   * or empty if there is none yet. Fails with {@link IllegalArgumentException} if the time cannot
+   * be expressed in milliseconds since the epoch, such as {@link Instant#MIN}.
    */
   public CompletionStage<OptionalLong> firstSince(Instant time) {
     long timestamp;
@@ -126,9 +134,9 @@ public final class PartitionReader {
   }
 
   /**
-   * Returns committed batches from an offset on, as stored in the log, including markers and
-   * aborted ones. If there are no new records, an empty answer comes after 500 ms. Fails with
-   * {@link OffsetOutOfRangeException} or {@link ReadException}.
+   * Fetches record batches from an offset as they are stored, including transaction markers and
+   * aborted records. If no records arrive within 500 ms, the result is empty. Fails with {@link
+   * OffsetOutOfRangeException} if the offset is not in the log.
    */
   public CompletionStage<Batches> fetch(long offset) {
     return pool.deliver(
@@ -175,15 +183,16 @@ public final class PartitionReader {
             });
   }
 
-  /** The broker that answered the last fetch; −1 before the first one. */
+  /** Returns the ID of the broker that answered the last fetch, or -1 before the first fetch. */
   public int servedBy() {
     return servedBy;
   }
 
   /**
-   * Emits all records from an offset on, and never completes. It continues after outages of any
-   * length. Fails with {@link OffsetOutOfRangeException}. Fails with {@link LogTruncationException}
-   * when an unclean leader election has replaced records that it had emitted.
+   * Returns a source that emits all records from an offset onwards and never completes. It resumes
+   * after outages of any length. The stream fails with {@link OffsetOutOfRangeException} if the
+   * next offset is not in the log, and with {@link LogTruncationException} if an unclean leader
+   * election has replaced emitted records.
    */
   public Source<ConsumerRecord<ByteBuffer, ByteBuffer>, NotUsed> source(long offset) {
     return source(offset, Long.MAX_VALUE);
@@ -268,7 +277,10 @@ public final class PartitionReader {
     return ask(result -> new ReaderActor.DeleteBefore(offset, timeout, result));
   }
 
-  /** Closes the reader. Unanswered calls fail. */
+  /**
+   * Stops the reader and fails its pending requests. There is nothing to drain, so the stage
+   * completes immediately. Calling this method again has no further effect.
+   */
   public CompletionStage<Done> stop() {
     ended.complete(Done.getInstance());
     actor.tell(new ReaderActor.Close());

@@ -16,14 +16,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes records to topics. Thread-safe. With acks=all, each record is written exactly once,
- * despite retries and changes of leader. Records that one thread sends to a partition are written
- * in that order.
+ * Writes records to topics. A producer is thread-safe, and is meant to be shared.
  *
- * <p>Each record uses memory until it is acknowledged or has failed, at most {@code buffer-memory}
- * in total. A record that is not acknowledged in time fails with a {@link ProducerException}. A key
- * or value that cannot be serialized fails with a {@link SerializationException}. A callback of a
- * stage may block: the other results then pass it.
+ * <pre>{@code
+ * Producer<String, String> producer =
+ *     Producer.create(ProducerSettings.create(client, Serializer.string(), Serializer.string()));
+ * CompletionStage<RecordMetadata> written =
+ *     producer.send(new ProducerRecord<>("orders", "customer-17", "two coffees"));
+ * }</pre>
+ *
+ * <p>With {@code acks = all}, an acknowledged record is written exactly once, despite retries and
+ * leader changes. Records that one thread sends to a partition are written in that order.
+ * Unacknowledged records occupy at most {@code buffer-memory} in total.
+ *
+ * <p>A record fails with {@link ProducerException} if it is rejected or is not acknowledged within
+ * the delivery timeout, and with {@link SerializationException} if its key or value cannot be
+ * serialized.
+ *
+ * <p>You may block in a callback of a returned stage. Other results are then delivered on another
+ * thread, so callbacks can run out of order.
  */
 public final class Producer<K, V> {
 
@@ -41,9 +52,10 @@ public final class Producer<K, V> {
   }
 
   /**
-   * Creates a producer for all topics. A topic may also be created up to the delivery timeout after
-   * the first send to it. Close the producer after use; otherwise the actor system's coordinated
-   * shutdown closes it in the phase {@code service-stop}.
+   * Creates a producer that can write to any topic. If a topic does not exist yet, its records wait
+   * for it until the delivery timeout. Call {@link #close} after use. Otherwise, the producer is
+   * closed by {@link TidemarkClient#stop} or in the {@code service-stop} phase of coordinated
+   * shutdown.
    */
   public static <K, V> Producer<K, V> create(ProducerSettings<K, V> settings) {
     Producer<K, V> producer = new Producer<>(settings);
@@ -52,8 +64,9 @@ public final class Producer<K, V> {
   }
 
   /**
-   * Writes all incoming records like {@link #flow(ProducerSettings)}. Completes when all are
-   * written.
+   * Returns a sink that writes records with a producer of its own. The sink's stage completes when
+   * the stream has ended and all records are acknowledged. Failures are handled as in {@link
+   * #flow()}.
    */
   public static <K, V> Sink<ProducerRecord<K, V>, CompletionStage<Done>> plainSink(
       ProducerSettings<K, V> settings) {
@@ -189,8 +202,9 @@ public final class Producer<K, V> {
   }
 
   /**
-   * Rejects all further records. Completes when all records that were sent before this call are
-   * acknowledged or have failed.
+   * Rejects further records, and completes when all earlier records and transactions have succeeded
+   * or failed. Calling this method again has no further effect. It is the producer's equivalent of
+   * {@code stop()}, and is named as in Kafka.
    */
   public CompletionStage<Done> close() {
     return transactor == null ? closeNow() : transactor.close().thenCompose(ended -> closeNow());

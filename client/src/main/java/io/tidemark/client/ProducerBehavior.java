@@ -7,21 +7,35 @@ import akka.actor.typed.PostStop;
 import akka.actor.typed.javadsl.Behaviors;
 
 /**
- * A producer as an actor, which answers each command. Commands of one sender are written in order.
- * When it is stopped, it still writes and answers all accepted commands.
+ * Wraps a {@link Producer} in an actor, for applications that prefer messages to stages.
+ *
+ * <pre>{@code
+ * ActorRef<ProducerBehavior.Command<String, String>> producer =
+ *     context.spawn(ProducerBehavior.create(settings), "producer");
+ * producer.tell(new ProducerBehavior.Send<>(record, replyTo));
+ * }</pre>
+ *
+ * <p>Records from one sender to one partition are written in order. When the actor is stopped, it
+ * still writes the records that it has accepted, and replies to their senders.
  */
 public final class ProducerBehavior {
 
   /** Commands of the producer actor. */
   public sealed interface Command<K, V> {}
 
-  /** Writes a record. The reply comes after it is acknowledged or has failed. */
+  /**
+   * Asks the actor to write a record.
+   *
+   * @param record the record to write
+   * @param replyTo receives either {@link Sent} or {@link Failed}
+   */
   public record Send<K, V>(ProducerRecord<K, V> record, ActorRef<? super Reply> replyTo)
       implements Command<K, V> {}
 
   /**
-   * Sends all waiting records without waiting for more. The reply comes after the replies to all
-   * earlier commands.
+   * Asks the actor to send all buffered records without waiting for their batches to fill.
+   *
+   * @param replyTo receives {@code Done} after the replies to all earlier commands have been sent
    */
   public record Flush<K, V>(ActorRef<? super Done> replyTo) implements Command<K, V> {}
 
@@ -31,12 +45,18 @@ public final class ProducerBehavior {
     ProducerRecord<?, ?> record();
   }
 
-  /** The record is acknowledged according to the acks setting. */
+  /**
+   * Reports that a record was acknowledged according to the {@code acks} setting.
+   *
+   * @param record the record that was sent
+   * @param metadata where the record was written
+   */
   public record Sent(ProducerRecord<?, ?> record, RecordMetadata metadata) implements Reply {}
 
   /**
-   * The record was not acknowledged.
+   * Reports that a record was not acknowledged.
    *
+   * @param record the record that was sent
    * @param cause a {@link ProducerException}, which says whether the record may have been written,
    *     or a {@link io.tidemark.serialization.SerializationException}
    */
@@ -44,6 +64,10 @@ public final class ProducerBehavior {
 
   private ProducerBehavior() {}
 
+  /**
+   * Returns the behavior of an actor that creates its own producer, and closes it when the actor
+   * stops.
+   */
   public static <K, V> Behavior<Command<K, V>> create(ProducerSettings<K, V> settings) {
     return Behaviors.setup(
         context -> {

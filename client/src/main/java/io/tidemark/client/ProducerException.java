@@ -45,11 +45,12 @@ public sealed class ProducerException extends TidemarkException permits BufferEx
     this.mayBeWritten = mayBeWritten;
   }
 
+  /** Returns the topic to which the record was sent. */
   public String topic() {
     return topic;
   }
 
-  /** −1 when no partition had been chosen. */
+  /** Returns the record's partition, or -1 if the producer had not chosen one yet. */
   public int partition() {
     return partition;
   }

@@ -8,14 +8,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record to write.
+ * A record for a {@link Producer} to write.
  *
- * @param partition −1 to let the producer choose: by the key's hash, or any partition for a record
- *     without a key
- * @param timestamp milliseconds since the epoch; constructors without this parameter use {@link
- *     #SEND_TIME}
- * @param key null for none
- * @param value null for none
+ * @param topic the topic's name
+ * @param partition the partition number, starting at 0, or {@link #ANY_PARTITION}
+ * @param timestamp the record's time in milliseconds since the epoch, or {@link #SEND_TIME}
+ * @param key the key, or null for a record without a key
+ * @param value the value, or null for a tombstone, which deletes the key from a compacted topic
+ * @param headers the headers, possibly empty
  */
 public record ProducerRecord<K, V>(
     String topic,
@@ -25,14 +25,19 @@ public record ProducerRecord<K, V>(
     @Nullable V value,
     List<Header> headers) {
 
-  /** As {@link #partition}: the producer chooses the partition. */
+  /** Lets the producer choose the partition, by the hash of the key if the record has one. */
   public static final int ANY_PARTITION = -1;
 
-  /** As {@link #timestamp}: the time of the send. On a node, that is the cluster's time. */
+  /**
+   * Lets the producer use the time of sending as the timestamp. On a node, this is the cluster's
+   * time.
+   */
   public static final long SEND_TIME = -1;
 
   /**
-   * @throws IllegalArgumentException for a partition or a timestamp below −1
+   * Creates a record with a copy of the list of headers.
+   *
+   * @throws IllegalArgumentException if the partition or the timestamp is below -1
    */
   public ProducerRecord {
     Objects.requireNonNull(topic, "topic");
@@ -45,14 +50,19 @@ public record ProducerRecord<K, V>(
     }
   }
 
+  /**
+   * Creates a record without a key, which may go to any partition and is stamped when it is sent.
+   */
   public ProducerRecord(String topic, @Nullable V value) {
     this(topic, ANY_PARTITION, null, value);
   }
 
+  /** Creates a record that is partitioned by its key and stamped when it is sent. */
   public ProducerRecord(String topic, @Nullable K key, @Nullable V value) {
     this(topic, ANY_PARTITION, key, value);
   }
 
+  /** Creates a record for a specific partition that is stamped when it is sent. */
   public ProducerRecord(String topic, int partition, @Nullable K key, @Nullable V value) {
     this(topic, partition, SEND_TIME, key, value, List.of());
   }

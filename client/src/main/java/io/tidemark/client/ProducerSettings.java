@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import akka.annotation.ApiMayChange;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import io.tidemark.client.internal.KeyValueSerialization;
@@ -18,10 +19,11 @@ import java.util.Locale;
 import java.util.Objects;
 
 /**
- * Settings for producers. They come from {@code tidemark.producer} in the actor system's
- * configuration, and the {@code with} methods override them. Each method throws an {@link
- * IllegalArgumentException} with the setting, its value and the allowed values, or a {@link
- * NullPointerException} with the setting's name if the value is null.
+ * Immutable settings for a {@link Producer}.
+ *
+ * <p>The defaults come from {@code tidemark.producer}, and each {@code with} method returns a
+ * modified copy. An invalid value causes an {@link IllegalArgumentException} that names the setting
+ * and its range, and null causes a {@link NullPointerException}.
  */
 public final class ProducerSettings<K, V> {
   /** Path of the settings in an actor system's configuration. */
@@ -42,7 +44,10 @@ public final class ProducerSettings<K, V> {
     this.checked = new ProducerConfig(config);
   }
 
-  /** Reads {@code tidemark.producer} from the configuration of the client's actor system. */
+  /**
+   * Creates settings from {@code tidemark.producer} in the configuration of the client's actor
+   * system.
+   */
   public static <K, V> ProducerSettings<K, V> create(
       TidemarkClient client, Serializer<K> keys, Serializer<V> values) {
     Config config = Objects.requireNonNull(client, "client").config().getConfig(CONFIG_PATH);
@@ -50,7 +55,9 @@ public final class ProducerSettings<K, V> {
   }
 
   /**
-   * @param config must contain all settings of {@code tidemark.producer}
+   * Creates settings from a configuration section of your own.
+   *
+   * @param config a section with all the keys of {@code tidemark.producer}
    */
   public static <K, V> ProducerSettings<K, V> create(
       TidemarkClient client, Config config, Serializer<K> keys, Serializer<V> values) {
@@ -66,6 +73,7 @@ public final class ProducerSettings<K, V> {
    * @throws SerializationException if one of them fails
    * @throws ProducerException if the record exceeds {@code buffer-memory}
    */
+  @ApiMayChange
   public ProducerRecord<ByteBuffer, ByteBuffer> serialize(ProducerRecord<K, V> record) {
     String topic = record.topic();
     int partition = record.partition();
@@ -91,7 +99,11 @@ public final class ProducerSettings<K, V> {
             .formatted(bytes, bufferMemory()));
   }
 
-  /** The same settings for records that are already serialized. Their bytes are not copied. */
+  /**
+   * Returns the same settings for records that are already serialized. Their buffers are not
+   * copied, so they must not be modified after sending.
+   */
+  @ApiMayChange
   public ProducerSettings<ByteBuffer, ByteBuffer> forBytes() {
     Serializer<ByteBuffer> shared = (topic, data) -> data.duplicate();
     return create(client, config, shared, shared);
@@ -107,8 +119,8 @@ public final class ProducerSettings<K, V> {
   }
 
   /**
-   * When a record counts as written. Only {@link Acks#ALL} protects records against the loss of a
-   * node.
+   * Sets when a record counts as written. Only {@link Acks#ALL} protects acknowledged records
+   * against the loss of a node.
    */
   public ProducerSettings<K, V> withAcks(Acks acks) {
     return with(
@@ -121,73 +133,80 @@ public final class ProducerSettings<K, V> {
   }
 
   /**
-   * Collects records into batches of up to this size.
-   *
-   * @param bytes 1 KiB to 1 MiB; a larger record is sent alone
+   * Sets the maximum size of a batch, from 1 KiB to 1 MiB. A larger record is sent in a batch of
+   * its own.
    */
   public ProducerSettings<K, V> withBatchSize(int bytes) {
     return with("batch-size", bytes);
   }
 
   /**
-   * How long a record may wait for others to share its batch; from zero to the delivery timeout.
+   * Sets how long a record may wait for others to join its batch, from zero to the delivery
+   * timeout.
    */
   public ProducerSettings<K, V> withLinger(Duration linger) {
     return with("linger", linger);
   }
 
-  /** Compression of whole batches. */
+  /** Sets the algorithm with which each batch is compressed. */
   public ProducerSettings<K, V> withCompression(Compression compression) {
     return with(
         "compression",
         Objects.requireNonNull(compression, "compression").name().toLowerCase(Locale.ROOT));
   }
 
-  /**
-   * Maximum memory for all unacknowledged records.
-   *
-   * @param bytes at least the batch size
-   */
+  /** Sets the memory for all unacknowledged records, from the batch size to 1 TiB. */
   public ProducerSettings<K, V> withBufferMemory(long bytes) {
     return with("buffer-memory", bytes);
   }
 
-  /** How long a record is retried before it fails; 1 ms to 1 day. */
+  /** Sets how long a record is retried before it fails, from 1 ms to 1 day. */
   public ProducerSettings<K, V> withDeliveryTimeout(Duration timeout) {
     return with("delivery-timeout", timeout);
   }
 
-  /** After this time without an answer, a request counts as lost; 10 ms to 5 min. */
+  /**
+   * Sets how long the producer waits for a response before it regards a request as lost, from 10 ms
+   * to 5 minutes.
+   */
   public ProducerSettings<K, V> withRequestTimeout(Duration timeout) {
     return with("request-timeout", timeout);
   }
 
-  /** The pause before a retry; 1 ms to 1 min. */
+  /** Sets the pause before a retry, from 1 ms to 1 minute. */
   public ProducerSettings<K, V> withRetryBackoff(Duration pause) {
     return with("retry-backoff", pause);
   }
 
-  /** Maximum number of unacknowledged records of a stream; 1 to 1000000. */
+  /** Sets how many records of a stream may be unacknowledged at a time, from 1 to 1,000,000. */
   public ProducerSettings<K, V> withParallelism(int records) {
     return with("parallelism", records);
   }
 
   /**
-   * Lets the producer write with {@link Producer#transact}, and in no other way. Creating it fences
-   * all earlier producers with this id.
+   * Makes the producer transactional, which requires {@link Acks#ALL}. Such a producer can write
+   * only within {@link Producer#transact}, and creating it fences all earlier producers with the
+   * same ID.
    *
-   * @param id up to 249 characters; keep it across restarts, and give each running producer its own
+   * @param id up to 249 characters. Keep the ID across restarts, and give each running producer a
+   *     different ID
    */
   public ProducerSettings<K, V> withTransactionalId(String id) {
     return with("transactional-id", Objects.requireNonNull(id, "transactional-id"));
   }
 
-  /** The coordinator aborts a transaction that is open for longer; 100 ms to 15 min. */
+  /**
+   * Sets how long a transaction may stay open before the coordinator aborts it, from 100 ms to 15
+   * minutes.
+   */
   public ProducerSettings<K, V> withTransactionTimeout(Duration timeout) {
     return with("transaction-timeout", timeout);
   }
 
-  /** How long {@link Transactional#flow} collects messages for one transaction; 1 ms to 1 min. */
+  /**
+   * Sets how long {@link Transactional#flow} collects messages for one transaction, from 1 ms to 1
+   * minute.
+   */
   public ProducerSettings<K, V> withEosCommitInterval(Duration interval) {
     return with("eos-commit-interval", interval);
   }

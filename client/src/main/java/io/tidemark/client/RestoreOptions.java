@@ -4,7 +4,14 @@ import io.tidemark.internal.protocol.metadata.BackupTask;
 import java.time.Instant;
 import java.util.UUID;
 
-/** Says what {@link BackupAdmin#restore} restores. Immutable. */
+/**
+ * Selects what {@link BackupAdmin#restore} restores. Instances are immutable, and each method
+ * returns a modified copy.
+ *
+ * <pre>{@code
+ * RestoreOptions.from("s3://backups/shop").at(yesterday).topic("orders", "orders-restored");
+ * }</pre>
+ */
 public final class RestoreOptions {
 
   private final BackupTask task;
@@ -22,7 +29,7 @@ public final class RestoreOptions {
     return new RestoreOptions(new BackupTask(BackupTask.Kind.RESTORE, url));
   }
 
-  /** Takes the last backup at or before this time. */
+  /** Selects the last backup at or before the given time, for a point-in-time recovery. */
   public RestoreOptions at(Instant time) {
     return new RestoreOptions(
         new BackupTask(
@@ -34,7 +41,10 @@ public final class RestoreOptions {
             task.newName()));
   }
 
-  /** Chooses a cluster. It is needed only when the store has backups of several. */
+  /**
+   * Selects the cluster whose backup is restored. This is required only if the store has backups of
+   * several clusters.
+   */
   public RestoreOptions ofCluster(UUID clusterId) {
     return new RestoreOptions(
         new BackupTask(
@@ -42,9 +52,11 @@ public final class RestoreOptions {
   }
 
   /**
-   * Restores only this topic, into a cluster that may be in use.
+   * Restores only one topic, which is possible while the cluster is in use.
    *
-   * @param newName of the restored topic; no topic may have this name yet
+   * @param topic the topic's name in the backup
+   * @param newName the name of the restored topic, which must not exist yet
+   * @throws IllegalArgumentException if a name is empty
    */
   public RestoreOptions topic(String topic, String newName) {
     if (topic.isEmpty() || newName.isEmpty()) {

@@ -7,12 +7,13 @@ import org.jspecify.annotations.Nullable;
 public interface SendCallback {
 
   /**
-   * While it blocks, the later callbacks of its producer and topic wait. So do that producer's
-   * flushes, transactions and its close: never wait for those here.
+   * Called exactly once for each record. Later callbacks for the same producer and topic wait until
+   * this method returns, and so do the producer's flushes, transactions and {@code close()}.
+   * Waiting for any of these here would therefore deadlock.
    *
-   * @param written null when the record failed
-   * @param failure null when the record was written; otherwise a {@link ProducerException} or a
-   *     {@link io.tidemark.serialization.SerializationException}
+   * @param written where the record was written, or null if it failed
+   * @param failure a {@link ProducerException} or a {@link
+   *     io.tidemark.serialization.SerializationException}, or null if the record was written
    */
   void onCompletion(@Nullable RecordMetadata written, @Nullable Throwable failure);
 }

@@ -4,23 +4,30 @@ import java.time.Instant;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Where to start reading a partition. */
+/** Specifies where a consumer starts to read a partition of a {@link Subscription.Assignment}. */
 public sealed interface StartPosition {
 
   /**
-   * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
-   * @param topicId of the topic that the offset belongs to; null when unknown. The stream fails
-   *     when the topic with this name has another ID, because it was deleted and created again
+   * Starts at a specific offset.
+   *
+   * @param offset the offset of the first record to read
+   * @param lastEpoch the leader epoch of the record before the offset, which is used to detect log
+   *     truncation, or -1 if it is unknown
+   * @param topicId the ID of the topic that the offset belongs to, or null if it is unknown. The
+   *     stream fails if the topic now has another ID, because it was deleted and created again
    */
   record At(long offset, int lastEpoch, @Nullable UUID topicId) implements StartPosition {
-    /** In whichever topic has the name. */
+    /** Creates a position that does not check the topic's ID. */
     public At(long offset, int lastEpoch) {
       this(offset, lastEpoch, null);
     }
   }
 
   /**
-   * Starts at the first record with this timestamp or a later one; at the end when there is none.
+   * Starts at the first record whose timestamp is at or after a given time, or at the end of the
+   * partition if there is no such record.
+   *
+   * @param time the earliest timestamp, with millisecond precision
    */
   record Since(Instant time) implements StartPosition {}
 
@@ -30,6 +37,9 @@ public sealed interface StartPosition {
   /** Starts after the last committed record. */
   record Latest() implements StartPosition {}
 
-  /** Starts at the group's position, but the group has no committed offset yet. */
+  /**
+   * Starts where {@link ConsumerSettings#withOffsetReset} says, like a group that has not committed
+   * an offset yet.
+   */
   record Uncommitted() implements StartPosition {}
 }

@@ -8,44 +8,50 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Creates subscriptions for consumers. */
+/**
+ * Creates the subscriptions that tell a {@link Consumer} what to read. Every method throws {@link
+ * IllegalArgumentException} if it is given no topic or partition.
+ */
 public final class Subscriptions {
   private Subscriptions() {}
 
   /**
-   * Reads the topics together with the group's other members. Each partition starts at the group's
-   * committed offset.
+   * Shares the topics' partitions with the other members of the consumer group. Each partition
+   * starts at the group's committed offset.
    */
   public static Subscription topics(String... topics) {
     return topics(Set.copyOf(List.of(topics)));
   }
 
+  /** Like {@link #topics(String...)}, for a set of names. */
   public static Subscription topics(Set<String> topics) {
     return new Subscription.Topics(topics);
   }
 
+  /** Reads one partition, starting with the record at the given offset. */
   public static Subscription assignmentWithOffset(TopicPartition partition, long offset) {
     return assignmentWithOffset(Map.of(partition, offset));
   }
 
-  /**
-   * @param offsets offset of the first record to read, by partition
-   */
+  /** Reads the given partitions, each starting with the record at its offset. */
   public static Subscription assignmentWithOffset(Map<TopicPartition, Long> offsets) {
     return assignment(offsets, offset -> new StartPosition.At(offset, -1));
   }
 
   /**
-   * @param times time of the first record to read, by partition
+   * Reads the given partitions, each from the first record at or after its time, or from the end if
+   * there is no such record.
    */
   public static Subscription assignmentOffsetsForTimes(Map<TopicPartition, Instant> times) {
     return assignment(times, StartPosition.Since::new);
   }
 
+  /** Reads the given partitions from their oldest available records. */
   public static Subscription assignmentFromEarliest(TopicPartition... partitions) {
     return assignment(partitions, new StartPosition.Earliest());
   }
 
+  /** Reads the given partitions from their current end, skipping the existing records. */
   public static Subscription assignmentFromLatest(TopicPartition... partitions) {
     return assignment(partitions, new StartPosition.Latest());
   }

@@ -15,22 +15,29 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The last value of each key of a topic, in this process's memory. A record with a null value
- * deletes its key. The table shows only committed transactions, and ignores records without a key.
- * Thread-safe.
+ * Keeps the latest value of each key of a topic in memory. A record with a null value deletes its
+ * key. Records without a key and uncommitted transactions are ignored. This class is thread-safe.
  *
- * <p>The table is empty until it has {@linkplain #caughtUp caught up} for the first time. Then it
- * follows the topic, through outages of any length. It loads the topic again if the topic was
- * created again, was truncated, or has lost a tombstone that the table had not read. Meanwhile it
- * shows its last values.
+ * <pre>{@code
+ * Table<String, String> prices = Table.of(settings, "prices");
+ * CompletionStage<Optional<String>> price =
+ *     prices.caughtUp().thenApply(done -> prices.get("tea"));
+ * }</pre>
  *
- * <p>The table fails when it may not read the topic, when the topic does not exist within 30 s of
- * the start, and at a record that cannot be deserialized. With another choice of {@link
- * ConsumerSettings#withBadRecords}, it logs such a record and deletes its key. After a failure or
- * {@link #close}, all methods report an {@link IllegalStateException}, with the failure as its
- * cause.
+ * <p>The table is empty until it has first {@linkplain #caughtUp caught up}, and then follows the
+ * topic through outages of any length. It reloads the topic if the topic was recreated or
+ * truncated, or if compaction removed a tombstone that the table had not read. The previous values
+ * stay visible during a reload.
  *
- * @param <K> type of the keys; it needs {@code equals} and {@code hashCode}, so it is no array
+ * <p>The table fails if it is not authorized to read the topic, if the topic does not exist within
+ * 30 seconds of the start, or if a record cannot be deserialized. With another {@link
+ * ConsumerSettings#withBadRecords} policy, it logs such a record and deletes the key instead. After
+ * a failure or {@link #stop}, reads fail with an {@link IllegalStateException}, whose cause is the
+ * failure, if any.
+ *
+ * @param <K> the type of the keys, which must implement {@code equals} and {@code hashCode} and
+ *     therefore cannot be an array
+ * @param <V> the type of the values
  */
 public final class Table<K, V> implements AutoCloseable {
   private final TableView<K, V> view;
@@ -78,20 +85,20 @@ public final class Table<K, V> implements AutoCloseable {
     return pool.deliver(done.copy());
   }
 
-  /** The key's value; empty when it has none. Never blocks. */
+  /** Returns the key's current value, or empty if it has none. This method never blocks. */
   public Optional<V> get(K key) {
     return view.get(Objects.requireNonNull(key, "key"));
   }
 
-  /** An unmodifiable copy of all keys and values. */
+  /** Returns an unmodifiable copy of all keys and values. */
   public Map<K, V> snapshot() {
     return view.snapshot();
   }
 
   /**
-   * Emits the current value of each key, and then each change. A stream that is slower than the
-   * topic skips to a key's latest value. So it never holds the table back, and buffers each key at
-   * most once. The source completes when the table is closed, and fails with the table.
+   * Returns a source that emits the current value of each key, followed by each change. A slow
+   * stream skips to a key's latest value, so it never holds the table back and buffers each key at
+   * most once. The source completes when the table is stopped, and fails if the table fails.
    */
   public Source<TableChange<K, V>, NotUsed> changes() {
     return Source.unfoldResourceAsync(
@@ -103,13 +110,20 @@ public final class Table<K, V> implements AutoCloseable {
         .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()));
   }
 
-  /** Stops reading, and frees the memory. */
+  /**
+   * Like {@link #stop}, but does not wait. This allows a table to be used in try-with-resources.
+   */
   @Override
   public void close() {
     view.end(null);
     actor.thenAccept(it -> it.tell(new TableActor.Close()));
   }
 
+  /**
+   * Stops reading, releases the values and completes the streams of changes. The stage completes
+   * once the table no longer calls its deserializers. Calling this method again has no further
+   * effect.
+   */
   public CompletionStage<Done> stop() {
     close();
     return pool.deliver(view.actorStopped.copy());

@@ -3,8 +3,9 @@ package io.tidemark.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The new value of a key in a table.
+ * An element of {@link Table#changes}.
  *
- * @param value null when the key was deleted
+ * @param key the key that has changed
+ * @param value the key's new value, or null if the key was deleted
  */
 public record TableChange<K, V>(K key, @Nullable V value) {}

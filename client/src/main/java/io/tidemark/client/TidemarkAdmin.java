@@ -42,9 +42,18 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Administers a cluster: topics, consumer groups, replicas, and the voters of the controller
- * quorum. {@link TidemarkClient#admin} returns it. Calls fail with {@link TopicException}, unless
- * they name another failure. Brokers apply a change a moment after its call has completed.
+ * Administers a cluster's topics, consumer groups, replicas and controller quorum. This class is
+ * thread-safe.
+ *
+ * <pre>{@code
+ * TidemarkAdmin admin = client.admin();
+ * CompletionStage<Long> lag = admin.describeGroup("billing").thenApply(GroupDescription::lag);
+ * }</pre>
+ *
+ * <p>Unless a method names another exception, its stage fails with {@link TopicException} if the
+ * request is rejected or gets no answer within {@code tidemark.client.api-timeout}. After a
+ * timeout, a change may or may not have been made. Brokers apply a change shortly after its stage
+ * completes, so a description that is requested immediately may not show the change yet.
  */
 public final class TidemarkAdmin {
   private static final Duration VOTERS = Duration.ofSeconds(35);
@@ -75,25 +84,25 @@ public final class TidemarkAdmin {
     this.apiTimeout = apiTimeout;
   }
 
-  /** Creates, deletes and lists access rules. */
+  /** Returns the API for access control lists. */
   public AclAdmin acls() {
     return new AclAdmin(metadata, pool);
   }
 
-  /** Takes, lists, checks and restores backups. */
+  /** Returns the API for taking, verifying and restoring backups. */
   public BackupAdmin backups() {
     return new BackupAdmin(metadata, pool);
   }
 
-  /**
-   * The names and ids of all topics, internal ones included. Fails with {@link TopicException} when
-   * no broker answers.
-   */
+  /** Returns the ID of every topic by name, including internal topics. */
   public CompletionStage<SortedMap<String, UUID>> listTopics() {
     return pool.deliver(metadata.listTopics());
   }
 
-  /** Creates a topic, and returns its ID. */
+  /**
+   * Creates a topic and returns its ID. Fails if the topic already exists, or if its name, replicas
+   * or settings are invalid.
+   */
   public CompletionStage<UUID> createTopic(NewTopic topic) {
     CreateTopic request = topic.request(false);
     return pool.deliver(change(topic.name(), request).thenApply(done -> request.topicId()));
@@ -104,16 +113,19 @@ public final class TidemarkAdmin {
     return pool.deliver(change(topic.name(), topic.request(true)));
   }
 
-  /** The partitions of a topic. Fails when the topic does not exist. */
+  /**
+   * Returns a topic's partitions with their leaders and replicas. Fails with {@link
+   * ErrorCode#UNKNOWN_TOPIC_OR_PARTITION} if the topic does not exist.
+   */
   public CompletionStage<TopicDescription> describeTopic(String topic) {
     return pool.deliver(metadata.describeTopic(topic));
   }
 
   /**
-   * Deletes a topic and frees its disk space. A later topic of this name has none of its records or
-   * offsets.
+   * Deletes a topic and frees its disk space. A later topic of the same name inherits neither
+   * records nor committed offsets. Fails if the topic does not exist.
    *
-   * <p>With backups, it first takes one. It fails with {@link TopicException} if that does not
+   * <p>If backups are enabled, a backup is taken first. The deletion fails if that backup does not
    * complete, unless the topic's {@code retention-bytes} is 0.
    */
   public CompletionStage<Done> deleteTopic(String topic) {
@@ -123,13 +135,14 @@ public final class TidemarkAdmin {
   }
 
   /**
-   * Deletes all machines of a type, with their events and timers. It needs DELETE on the type's
-   * topic. If the type starts again, it is empty, and its revisions are above all earlier ones.
+   * Deletes all state machines of a type, including their events and timers. This requires the
+   * {@code DELETE} permission on the type's topic. If the type is started again, it is empty, and
+   * its revisions continue above all earlier revisions.
    *
-   * <p>Fails with {@link TopicException} while a registered node has started the type, even if that
-   * node is down. The type of the locks is never removed.
+   * <p>Fails as long as any registered node has started the type, even if that node is down. The
+   * type that implements locks cannot be removed.
    *
-   * @param type the type's name; {@code map.NAME} for a map
+   * @param type the type's name, or {@code map.NAME} for a replicated map
    */
   public CompletionStage<Done> removeMachineType(String type) {
     String topic = TopicName.MACHINES + type;
@@ -141,18 +154,22 @@ public final class TidemarkAdmin {
   }
 
   /**
-   * Adds partitions. Keys then belong to other partitions, but existing records do not move. A
-   * producer refuses records for a new partition until it has learned of it; send them again.
+   * Adds partitions to a topic. This changes which partition a key maps to, but does not move
+   * existing records. If a producer rejects a record because it has not learned of a new partition
+   * yet, send the record again.
    *
-   * @param total the new number of partitions
-   * @param assignment the brokers of each new partition; empty lets the controller choose
+   * @param total the number of partitions after the change
+   * @param assignment the broker IDs for each new partition, or an empty list to let the controller
+   *     choose
    */
   public CompletionStage<Done> createPartitions(
       String topic, int total, List<List<Integer>> assignment) {
     return pool.deliver(change(topic, new CreatePartitions(topic, total, assignment, false)));
   }
 
-  /** The settings of a topic, with the defaults that it got at its creation. */
+  /**
+   * Returns a topic's settings by name, including the defaults that applied when it was created.
+   */
   public CompletionStage<Map<String, String>> describeTopicConfigs(String topic) {
     return pool.deliver(
         metadata
@@ -161,9 +178,11 @@ public final class TidemarkAdmin {
   }
 
   /**
-   * Changes settings of a topic while it is in use.
+   * Changes a topic's settings while it is in use. Settings that are not mentioned keep their
+   * values.
    *
-   * @param reset settings that get their defaults again
+   * @param set the new values, by setting name
+   * @param reset the names of the settings that return to their defaults
    */
   public CompletionStage<Done> alterTopicConfigs(
       String topic, Map<String, String> set, List<String> reset) {
@@ -183,7 +202,7 @@ public final class TidemarkAdmin {
     return pool.deliver(change(topic, new ElectLeader(topic, partition, true)));
   }
 
-  /** All registered brokers, sorted by ID. */
+  /** Returns all registered brokers, including unavailable brokers, sorted by ID. */
   public CompletionStage<List<BrokerDescription>> describeBrokers() {
     return pool.deliver(
         metadata
@@ -202,8 +221,9 @@ public final class TidemarkAdmin {
   }
 
   /**
-   * Starts to move a broker's replicas and its vote to other brokers. It gets no new ones, also
-   * after a restart. Fails when too few brokers would be left for a partition's replicas.
+   * Starts moving a broker's replicas and its vote in the controller quorum to other brokers,
+   * without waiting for the moves to finish. The broker receives no new replicas, even after a
+   * restart. Fails if too few brokers would remain for a partition's replicas.
    */
   public CompletionStage<Done> drainBroker(int brokerId) {
     return pool.deliver(change(null, new DrainBroker(brokerId)));
@@ -214,7 +234,10 @@ public final class TidemarkAdmin {
     return pool.deliver(change(null, new ControllerRequest.ActivateBroker(brokerId)));
   }
 
-  /** The controller starts no moves of replicas until {@link #resumeMoves}. Running ones finish. */
+  /**
+   * Prevents the controller from starting replica moves until {@link #resumeMoves} is called. Moves
+   * that are in progress continue.
+   */
   public CompletionStage<Done> pauseMoves() {
     return pool.deliver(change(null, ControllerRequest.AlterSettings.pauseMoves(true)));
   }
@@ -225,14 +248,17 @@ public final class TidemarkAdmin {
   }
 
   /**
-   * Lets the controller balance a topic again. It does not move partitions for balance whose
-   * replicas were chosen by hand, for example with {@link #reassignPartition}.
+   * Includes a topic in automatic balancing again. Partitions are excluded from balancing when
+   * their replicas are chosen manually, for example with {@link #reassignPartition}.
    */
   public CompletionStage<Done> unpinTopic(String topic) {
     return pool.deliver(change(topic, new ControllerRequest.UnpinTopic(topic)));
   }
 
-  /** Forgets a broker that has stopped, and has no replicas. */
+  /**
+   * Removes a broker from the cluster's metadata. The broker must have stopped and must have no
+   * replicas, so call {@link #drainBroker} first.
+   */
   public CompletionStage<Done> unregisterBroker(int brokerId) {
     return pool.deliver(change(null, new UnregisterBroker(brokerId)));
   }
@@ -249,7 +275,10 @@ public final class TidemarkAdmin {
             .thenApply(answer -> ((ControllerResponse.LevelRaised) answer).level()));
   }
 
-  /** The leader and the voters of the controller quorum, and how far each has replicated. */
+  /**
+   * Returns the leader, voters and observers of the controller quorum, with their replication
+   * progress.
+   */
   public CompletionStage<QuorumInfo> describeQuorum() {
     return pool.deliver(
         metadata
@@ -261,7 +290,10 @@ public final class TidemarkAdmin {
     return metadata.require(topic, request).thenApply(done -> Done.getInstance());
   }
 
-  /** All groups with members or offsets. Fails with {@link GroupException}. */
+  /**
+   * Returns the state of every consumer group that has members or committed offsets, by group ID.
+   * Fails with {@link GroupException} if a coordinator does not answer.
+   */
   public CompletionStage<SortedMap<String, GroupState>> listGroups() {
     return pool.deliver(groups.list());
   }
@@ -284,9 +316,9 @@ public final class TidemarkAdmin {
   }
 
   /**
-   * The members, the progress and the lag of a consumer group. A group that never committed has no
-   * partitions. Fails with {@link GroupException} when the group's coordinator does not answer, and
-   * with {@link ReadException} when the leader of one of its partitions does not.
+   * Returns a consumer group's members, committed offsets and lag. An unknown group is described as
+   * empty. Fails with {@link GroupException} if the group's coordinator does not answer, and with
+   * {@link ReadException} if a partition's leader does not answer.
    */
   public CompletionStage<GroupDescription> describeGroup(String groupId) {
     return pool.deliver(groups.describe(groupId));
@@ -352,11 +384,12 @@ public final class TidemarkAdmin {
   }
 
   /**
-   * Moves a partition to other brokers while it is in use. Completes when the move has begun: the
-   * new replicas copy the log, then the old ones are removed, see {@link PartitionDescription}.
-   * Fails with {@link TopicException}.
+   * Moves a partition to other brokers while it is in use, replacing any reassignment in progress.
+   * The stage completes when the move has begun. The new replicas then copy the log before the old
+   * replicas are removed, which you can follow in {@link PartitionDescription}.
    *
-   * @param brokers the preferred leader first; null cancels a move. It replaces a move under way
+   * @param brokers the target broker IDs with the preferred leader first, or null to cancel the
+   *     current reassignment
    */
   public CompletionStage<Done> reassignPartition(
       String topic, int partition, @Nullable List<Integer> brokers) {
@@ -417,8 +450,10 @@ public final class TidemarkAdmin {
   }
 
   /**
-   * The state of one replica. Fails with {@link TopicException}, also when its broker does not
-   * answer within a few seconds.
+   * Asks a broker for the state of its replica of a partition. Fails if the broker has no such
+   * replica or does not answer within 3 seconds.
+   *
+   * @param topic the result of {@link #describeTopic}, which supplies the broker's address
    */
   public CompletionStage<ReplicaDescription> describeReplica(
       TopicDescription topic, int partition, int broker) {

@@ -44,9 +44,19 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry point for clients: it creates readers and manages topics, and {@link ProducerSettings}
- * uses it to create producers. It works in any actor system that can reach the brokers: on a node
- * of the cluster, or, with {@link #connect}, in a separate system.
+ * The connection to a cluster, on which producers, consumers and administration are built. On a
+ * node, use {@code Tidemark.get(system).client()}. Any other actor system connects to the brokers'
+ * client ports:
+ *
+ * <pre>{@code
+ * TidemarkClient client = TidemarkClient.connect(system, brokerAddresses);
+ * CompletionStage<Done> finished =
+ *     client.ensureTopic(NewTopic.of("orders", 6)).thenCompose(topicId -> client.stop());
+ * }</pre>
+ *
+ * <p>A client is thread-safe, and one per cluster is enough. It retries requests for up to {@code
+ * tidemark.client.api-timeout}, and runs until {@link #stop} is called or the actor system
+ * terminates.
  */
 public final class TidemarkClient {
   private static final String CLIENTS = "tidemark-clients";
@@ -96,12 +106,13 @@ public final class TidemarkClient {
   }
 
   /**
-   * Creates a client in an actor system that is trusted like a node, such as a member of the Akka
-   * cluster. It reaches the brokers through remoting. Other systems use {@link #connect}. Remoting
-   * serves one cluster at a time: that of the system's node, or else that of its newest client.
+   * Creates a client that reaches the brokers through Akka remoting. Use it only in an actor system
+   * that is trusted like a node, such as a member of the Akka cluster, and use {@link #connect}
+   * elsewhere. An actor system can reach only one cluster in this way: the cluster of its own node
+   * or, without a node, the cluster of its newest client.
    *
-   * @param bootstrap {@code host:port} of the actor systems of some brokers; at least one
-   * @throws IllegalArgumentException when there is no address, or a setting is wrong
+   * @param bootstrap the remoting {@code host:port} of one or more brokers
+   * @throws IllegalArgumentException if the list is empty or a setting is invalid
    */
   public static TidemarkClient connectByRemoting(
       ClassicActorSystemProvider system, List<String> bootstrap) {
@@ -161,14 +172,18 @@ public final class TidemarkClient {
         Props.empty());
   }
 
-  /** Creates a reader that reads from the partition's leader. */
+  /**
+   * Creates a reader for the partition's leader. Call {@link PartitionReader#stop} after use. Fails
+   * with {@link ReadException} if the partition number is negative. Whether the partition exists is
+   * checked only by the reader's requests.
+   */
   public CompletionStage<PartitionReader> reader(String topic, int partition) {
     return pool.deliver(readers.ofLeader(topic, partition));
   }
 
   /**
-   * Creates a reader that reads from the partition's leader, and may hide open and aborted
-   * transactions.
+   * Like {@link #reader(String, int)}, with an isolation level that determines whether open and
+   * aborted transactions are visible.
    */
   public CompletionStage<PartitionReader> reader(
       String topic, int partition, IsolationLevel isolation) {
@@ -250,10 +265,14 @@ public final class TidemarkClient {
   }
 
   /**
-   * Creates a topic. Completes when the controller quorum has committed it. Its partitions have
-   * leaders a moment later. Fails with {@link TopicException}.
+   * Creates a topic, and completes with its ID once the controller quorum has committed it. The
+   * partitions get their leaders shortly afterwards. See {@link NewTopic} for the meaning and
+   * ranges of the arguments. Fails with {@link TopicException} if the topic exists, an argument is
+   * invalid or the request times out.
    *
-   * @param configs see {@code TopicConfig} for the names
+   * @param replicationFactor from 1 to the number of brokers
+   * @param configs the settings that differ from {@code tidemark.topic-defaults}, such as {@code
+   *     retention-time}
    */
   public CompletionStage<UUID> createTopic(
       String name, int partitions, int replicationFactor, Map<String, String> configs) {
@@ -267,10 +286,10 @@ public final class TidemarkClient {
   }
 
   /**
-   * Creates a topic unless it exists. Each node of an application may call it at each start. It
-   * waits up to {@code tidemark.client.api-timeout} for as many brokers as the replication factor
-   * needs. A topic that exists keeps its partitions and settings. Fails with {@link
-   * TopicException}.
+   * Creates a topic unless it already exists, so every node can call this method during startup. An
+   * existing topic keeps its partitions and settings. If too few brokers have registered for the
+   * replication factor, the request waits for them for up to {@code tidemark.client.api-timeout}.
+   * Fails with {@link TopicException} if the topic cannot be created.
    *
    * @return the ID of the new or existing topic
    */
@@ -279,8 +298,9 @@ public final class TidemarkClient {
   }
 
   /**
-   * Describes a topic as one of the brokers currently knows it. An unknown topic has no ID and no
-   * partitions. Fails with {@link TopicException} when no broker answers.
+   * Describes a topic as one of the brokers currently knows it. Fails with {@link TopicException}
+   * if no broker answers or the topic is unknown. In the latter case the error is {@link
+   * ErrorCode#UNKNOWN_TOPIC_OR_PARTITION}, which can also occur briefly after a topic was created.
    */
   public CompletionStage<TopicDescription> describeTopic(String topic) {
     return pool.deliver(metadata.describeTopic(topic));
@@ -297,6 +317,18 @@ public final class TidemarkClient {
             .thenApply(it -> new Results.Cluster(it.brokers(), it.unfenced(), it.controllerId())));
   }
 
+  /**
+   * Stops this client gracefully, and leaves the actor system running. Consumers that use a group
+   * get 2 seconds to commit, and leave their groups. Producers are then closed, which can take up
+   * to their delivery timeout. Finally, any remaining consumers, tables and readers fail, and the
+   * client's connections are closed.
+   *
+   * <p>Afterwards, requests fail with {@link IllegalStateException}, and producers reject all
+   * records. Calling this method again waits for the same shutdown.
+   *
+   * @return a stage that completes when the client has stopped. It fails with {@link
+   *     IllegalStateException} for the client of a node, which stops only together with the node
+   */
   public synchronized CompletionStage<Done> stop() {
     if (NodeOwnedClient.get(system).is(this)) {
       return CompletableFuture.failedFuture(

@@ -4,14 +4,20 @@ import java.util.Comparator;
 import java.util.Objects;
 
 /**
- * A partition, identified by its topic's name.
+ * Identifies a partition. Its string form is, for example, {@code orders-3}.
  *
- * @param partition the partition's number, from 0
+ * @param topic the topic's name
+ * @param partition the partition number, starting at 0
  */
 public record TopicPartition(String topic, int partition) {
   static final Comparator<TopicPartition> ORDER =
       Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition);
 
+  /**
+   * Creates the identifier without checking that the partition exists.
+   *
+   * @throws NullPointerException if the topic is null
+   */
   public TopicPartition {
     Objects.requireNonNull(topic, "topic");
   }

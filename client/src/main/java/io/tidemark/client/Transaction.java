@@ -23,7 +23,16 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the records and offsets of one transaction; see {@link Producer#transact}. Thread-safe.
+ * Collects the records and consumer offsets that are committed atomically by {@link
+ * Producer#transact}. An instance is thread-safe, and can be used until the transaction's body
+ * ends.
+ *
+ * <pre>{@code
+ * CompletionStage<TransactionResult> result = producer.transact(transaction -> {
+ *   transaction.send(new ProducerRecord<>("debits", "alice", "10"));
+ *   transaction.send(new ProducerRecord<>("credits", "bob", "10"));
+ * });
+ * }</pre>
  */
 public final class Transaction<K, V> {
   /** Consecutive records of one topic. */
@@ -54,8 +63,9 @@ public final class Transaction<K, V> {
   }
 
   /**
-   * Adds a record. The stage says where it is stored, not that it is committed; you need not wait
-   * for it.
+   * Adds a record to the transaction. The stage reports where the record was stored, which does not
+   * mean that it is committed. You do not have to wait for the stage, because a failed record
+   * aborts the transaction.
    */
   public CompletionStage<RecordMetadata> send(ProducerRecord<K, V> record) {
     PendingSend result = sender.newStage(counter);

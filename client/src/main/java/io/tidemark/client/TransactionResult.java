@@ -1,22 +1,26 @@
 package io.tidemark.client;
 
-/** How a transaction ended. */
+/** The outcome of {@link Producer#transact}. */
 public sealed interface TransactionResult {
   /**
-   * All records and offsets count. The decision is durable; readers see the records a moment later.
+   * All records and offsets were committed. The decision is durable, and {@code READ_COMMITTED}
+   * consumers see the records shortly afterwards.
    */
   record Committed() implements TransactionResult {}
 
   /**
-   * No record and no offset counts, so it is safe to do the work again.
+   * None of the records and offsets were committed, so it is safe to repeat the work.
    *
-   * @param reason the exception of the body, of a record, or a {@link TransactionException}
+   * @param reason the exception from the transaction's body or from a record, or a {@link
+   *     TransactionException}
    */
   record Aborted(Throwable reason) implements TransactionResult {}
 
   /**
-   * The commit got no answer. All of the transaction counts or none of it: read the topic to find
-   * out.
+   * The commit got no answer. The transaction takes effect either completely or not at all, and
+   * only reading the topic can tell which.
+   *
+   * @param reason why the outcome is unknown
    */
   record Unknown(TransactionException reason) implements TransactionResult {}
 }

@@ -2,6 +2,7 @@ package io.tidemark.client;
 
 import akka.Done;
 import akka.NotUsed;
+import akka.annotation.ApiMayChange;
 import akka.stream.ActorAttributes;
 import akka.stream.Materializer;
 import akka.stream.Supervision;
@@ -21,12 +22,19 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams that consume, transform and produce exactly once, as in Alpakka Kafka. Each transaction
- * contains the written records and the offsets of the records that they were made from (KIP-447).
+ * Provides streams that consume, transform and produce exactly once, as in Alpakka Kafka. Each
+ * transaction commits the output records together with the offsets of their input records
+ * (KIP-447).
  *
- * <p>A message that is dropped or overtaken between source and flow aborts the transaction. When a
- * transaction is not committed, the stream fails. Restart all of it: it continues after the last
- * committed transaction.
+ * <pre>{@code
+ * Transactional.source(consumerSettings, Subscriptions.topics("orders"))
+ *     .map(message -> message.produce(invoiceFor(message.record())))
+ *     .runWith(Transactional.sink(producerSettings, "invoicing-1"), system);
+ * }</pre>
+ *
+ * <p>Dropping or reordering messages between the source and the sink aborts the transaction. The
+ * stream fails whenever a transaction is not committed. Restart the whole stream, for example with
+ * {@link Consumer#restartOnFailures}, to resume after the last committed transaction.
  */
 public final class Transactional {
   /** Outside of the nodes, a dead member's open transaction blocks its partitions for this long. */
@@ -37,17 +45,28 @@ public final class Transactional {
 
   private Transactional() {}
 
-  /** A record of {@link #source}. */
+  /**
+   * An element of {@link #source}.
+   *
+   * @param record the consumed record
+   * @param partitionOffset the offset that the transaction will commit
+   */
   public record Message<K, V>(ConsumerRecord<K, V> record, PartitionOffset partitionOffset) {
-    /** This message results in one record. */
+    /**
+     * Returns an envelope with one output record for this message.
+     *
+     * @throws IllegalStateException if records were already produced for this message
+     */
     public <L, W> Envelope<L, W> produce(ProducerRecord<L, W> result) {
       return produce(List.of(result));
     }
 
     /**
-     * This message results in any number of records. Use an empty list to filter it out.
+     * Returns an envelope with all output records for this message. Pass an empty list to filter
+     * the message out while still committing its offset.
      *
-     * @throws IllegalStateException when it has resulted in records before
+     * @throws IllegalStateException if the list is not empty and records were already produced for
+     *     this message
      */
     public <L, W> Envelope<L, W> produce(List<ProducerRecord<L, W>> results) {
       if (!results.isEmpty()) {
@@ -57,7 +76,12 @@ public final class Transactional {
     }
   }
 
-  /** The records to write for one consumed record. */
+  /**
+   * The output for one consumed record, created with {@link Message#produce(List)}.
+   *
+   * @param records the records to write, possibly none
+   * @param partitionOffset the offset to commit in the same transaction
+   */
   public record Envelope<K, V>(
       List<ProducerRecord<K, V>> records, PartitionOffset partitionOffset) {}
 
@@ -86,11 +110,13 @@ public final class Transactional {
   }
 
   /**
-   * Like {@link #source}, but reads nothing: it emits each partition of a topic that this member
-   * gets.
+   * Joins the group like {@link #source}, but emits the assigned partitions instead of reading
+   * them. This is a low-level building block for relays that obtain the records in another way,
+   * such as an outbox.
    *
-   * @throws IllegalArgumentException without a group id
+   * @throws IllegalArgumentException if the settings have no group ID
    */
+  @ApiMayChange
   public static Source<OwnedPartition, Consumer.Control> partitions(
       ConsumerSettings<?, ?> settings, String topic) {
     return Consumer.feeds(

@@ -14,21 +14,30 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts bytes to keys or values. All threads share one instance. It is never called for a null
- * key or value; null stays null.
+ * Converts the bytes of a record's key or value to an object. Implementations must be thread-safe.
+ * A null key or value stays null and is never passed to the deserializer.
  *
- * @param <T> type of the keys or values in a consumer's records
+ * <pre>{@code
+ * Deserializer<Order> orders = Deserializer.json(Order.class);
+ * Deserializer<Long> counts = (topic, data) -> data.getLong();
+ * }</pre>
+ *
+ * @param <T> the type of the keys or values
  */
 @FunctionalInterface
 public interface Deserializer<T> {
 
   /**
-   * @param data the bytes between its position and its limit; they must not be modified
-   * @throws Exception when the bytes are not a valid T. The stream then fails with a {@link
-   *     SerializationException} that contains the record's position and the cause
+   * Deserializes one key or value. The result may be null.
+   *
+   * @param topic the topic from which the record was read
+   * @param data the bytes between the buffer's position and limit, which must not be modified
+   * @throws Exception if the bytes are invalid. The consumer reports this as the cause of a {@link
+   *     SerializationException}
    */
   @Nullable T deserialize(String topic, ByteBuffer data) throws Exception;
 
+  /** Returns a deserializer that copies the bytes into a new array. */
   static Deserializer<byte[]> bytes() {
     return (topic, data) -> {
       byte[] bytes = new byte[data.remaining()];
@@ -37,32 +46,33 @@ public interface Deserializer<T> {
     };
   }
 
-  /** Returns the bytes unchanged, without a copy. */
+  /** Returns a deserializer that passes the buffer on without copying it. */
   static Deserializer<ByteBuffer> byteBuffer() {
     return (topic, data) -> data;
   }
 
-  /** UTF-8 text. Fails for invalid bytes. */
+  /** Returns a deserializer for UTF-8 text, which fails on malformed input. */
   static Deserializer<String> string() {
     return (topic, data) -> StandardCharsets.UTF_8.newDecoder().decode(data).toString();
   }
 
-  /** JSON, read by Jackson. Unknown properties are ignored. */
+  /** Returns a deserializer that reads JSON with Jackson and ignores unknown properties. */
   static <T> Deserializer<T> json(Class<T> type) {
     return json(type, DefaultJsonMapper.MAPPER);
   }
 
+  /** Returns a deserializer that reads JSON with your own mapper. */
   static <T> Deserializer<T> json(Class<T> type, ObjectMapper mapper) {
     ObjectReader reader = mapper.readerFor(type);
     return (topic, data) -> reader.readValue(new ByteBufferBackedInputStream(data));
   }
 
   /**
-   * Reads the output of {@link Serializer#ofSystem}. It refuses a record that names another class,
-   * or the serializer of other classes, before it creates an object.
+   * Returns a deserializer for the output of {@link Serializer#ofSystem}. A record that names an
+   * unexpected class or serializer is rejected before any object is created.
    *
-   * @param type the class of all objects that are read, or a common superclass. A writer can choose
-   *     among its subclasses, so avoid {@code Object}
+   * @param type the class or common superclass of the expected objects. Avoid {@code Object},
+   *     because whoever writes to the topic can choose any subclass
    */
   static <T> Deserializer<T> ofSystem(ClassicActorSystemProvider system, Class<T> type) {
     ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());

@@ -1,7 +1,9 @@
 package io.tidemark.serialization;
 
-/** A record's key or value. */
+/** Identifies the part of a record that caused a {@link SerializationException}. */
 public enum RecordPart {
+  /** The record's key. */
   KEY,
+  /** The record's value. */
   VALUE
 }

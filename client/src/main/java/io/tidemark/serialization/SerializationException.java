@@ -16,8 +16,10 @@ public final class SerializationException extends TidemarkException {
   private final long offset;
 
   /**
-   * @param partition −1 when no partition was chosen
-   * @param offset −1 for a record that is not written yet
+   * Creates an exception for the record at the given position.
+   *
+   * @param partition the partition number, or -1 if none was chosen yet
+   * @param offset the record's offset, or -1 if the record was being serialized
    */
   public SerializationException(
       RecordPart part, String topic, int partition, long offset, Throwable cause) {
@@ -41,21 +43,22 @@ public final class SerializationException extends TidemarkException {
     return offset < 0 ? "for " + where : "of " + where + " at offset " + offset;
   }
 
-  /** Whether the key or the value failed. */
+  /** Returns whether the key or the value failed. */
   public RecordPart part() {
     return part;
   }
 
+  /** Returns the record's topic. */
   public String topic() {
     return topic;
   }
 
-  /** −1 when no partition had been chosen. */
+  /** Returns the record's partition, or -1 if the producer had not chosen one yet. */
   public int partition() {
     return partition;
   }
 
-  /** −1 for a record that is not written yet. */
+  /** Returns the record's offset, or -1 if the record was being serialized. */
   public long offset() {
     return offset;
   }

@@ -13,47 +13,56 @@ import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Converts keys or values to bytes. All threads share one instance. It is never called for a null
- * key or value; null stays null.
+ * Converts a record's key or value to bytes. Implementations must be thread-safe. A null key or
+ * value stays null and is never passed to the serializer.
  *
- * @param <T> type of the keys or values in a producer's records
+ * <pre>{@code
+ * Serializer<Order> orders = Serializer.json(Order.class);
+ * Serializer<Long> counts = (topic, count) -> ByteBuffer.allocate(8).putLong(0, count);
+ * }</pre>
+ *
+ * @param <T> the type of the keys or values
  */
 @FunctionalInterface
 public interface Serializer<T> {
 
   /**
-   * @param data never null
-   * @return the bytes between its position and its limit; they must not be modified afterwards.
-   *     Never null
-   * @throws Exception when the data cannot be serialized. The record then fails with a {@link
-   *     SerializationException} that contains the cause; returning null has the same effect
+   * Serializes one key or value.
+   *
+   * @param topic the topic to which the record is sent
+   * @param data the key or value, never null
+   * @return a buffer with the bytes between its position and limit, which must not be modified
+   *     afterwards
+   * @throws Exception if the data cannot be serialized. The record then fails with a {@link
+   *     SerializationException}, as it does if this method returns null
    */
   ByteBuffer serialize(String topic, T data) throws Exception;
 
-  /** Copies the array, so that the caller may fill it again. */
+  /** Returns a serializer that copies the array, so that the caller can reuse it. */
   static Serializer<byte[]> bytes() {
     return (topic, data) -> ByteBuffer.wrap(data.clone());
   }
 
-  /** Copies the bytes between the buffer's position and its limit. */
+  /** Returns a serializer that copies the bytes between the buffer's position and limit. */
   static Serializer<ByteBuffer> byteBuffer() {
     return (topic, data) -> ByteBuffer.allocate(data.remaining()).put(data.duplicate()).flip();
   }
 
-  /** UTF-8 text. Fails for half of a surrogate pair, which has no valid encoding. */
+  /** Returns a serializer for UTF-8 text, which fails on an unpaired surrogate. */
   static Serializer<String> string() {
     return (topic, data) -> StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(data));
   }
 
   /**
-   * JSON, written by Jackson. It has all fields that are not transient, private ones too. Values of
-   * {@code java.time} become ISO 8601 text. Scala's options and collections need the module {@code
-   * tidemark-scaladsl}; it fails for them otherwise.
+   * Returns a serializer that writes JSON with Jackson. It includes all non-transient fields, even
+   * private fields, and writes {@code java.time} values in ISO 8601 format. Scala's options and
+   * collections fail to serialize unless Tidemark's Scala module is on the class path.
    */
   static <T> Serializer<T> json(Class<T> type) {
     return json(type, DefaultJsonMapper.MAPPER);
   }
 
+  /** Returns a serializer that writes JSON with your own mapper. */
   static <T> Serializer<T> json(Class<T> type, ObjectMapper mapper) {
     // A writer for the declared type would leave out the fields of a subclass.
     ObjectWriter writer =

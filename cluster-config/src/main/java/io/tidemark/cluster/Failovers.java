@@ -6,8 +6,8 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * The fail-overs of entities that a node has seen since its start, for metrics and dashboards.
- * There are none without the module {@code entities}. Thread-safe.
+ * A live, thread-safe view of the entity failovers that a node has observed since it started, for
+ * metrics and dashboards. It stays empty without the module {@code tidemark-entities}.
  */
 public final class Failovers {
   private final FailoverHistory log;
@@ -16,7 +16,7 @@ public final class Failovers {
     this.log = log;
   }
 
-  /** The last 100, the newest first. */
+  /** Returns up to 100 of the latest failovers, newest first. */
   public List<Failover> recent() {
     return log.recent().stream()
         .<Failover>map(
@@ -31,12 +31,12 @@ public final class Failovers {
         .toList();
   }
 
-  /** How many there were in all. */
+  /** Returns the number of failovers since the node started. */
   public long count() {
     return log.count();
   }
 
-  /** The sum of {@link Failover#downtime} over all of them. */
+  /** Returns the sum of {@link Failover#downtime} over all failovers since the node started. */
   public Duration totalDowntime() {
     return log.totalDowntime();
   }

@@ -21,10 +21,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tidemark in an actor system. The first {@link #get} starts a node: a broker, and a member of the
- * controller quorum. The system must be a member of an Akka cluster, or join one soon.
+ * The Akka extension that runs a Tidemark node, which consists of a broker and a member of the
+ * controller quorum. The actor system must be a member of an Akka cluster, or be about to join one.
+ * This class is thread-safe.
  *
- * <p>During an orderly shutdown, other nodes take over this node's leaderships first.
+ * <pre>{@code
+ * Tidemark node = Tidemark.get(system);
+ * node.whenFailed().thenRun(node::stop);
+ * node.whenReady().thenCompose(ready -> node.client().ensureTopic(NewTopic.of("orders", 6)));
+ * }</pre>
+ *
+ * <p>The node lives as long as its actor system. During a graceful shutdown, it first hands the
+ * leadership of its partitions to other nodes.
  */
 public final class Tidemark implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger(Tidemark.class);
@@ -74,12 +82,15 @@ public final class Tidemark implements Extension {
   }
 
   /**
-   * Returns the system's node, and starts it at the first call. When the start fails, the actor
-   * system is terminated, so that no half-started process stays.
+   * Returns the node of a typed or classic actor system, and starts it on the first call without
+   * waiting for the cluster. If startup fails, the actor system is terminated, so that other nodes
+   * do not come to rely on a partly started process.
    *
-   * @throws IllegalArgumentException when a setting is wrong; names path, value and what is allowed
-   * @throws IllegalStateException when the controller quorum's log was removed from the directory
-   * @throws io.tidemark.common.StorageException when the directory cannot be used, for example
+   * @throws IllegalArgumentException if a setting is invalid. The message gives its path, its value
+   *     and the allowed values
+   * @throws IllegalStateException if the controller quorum's log is missing from the data
+   *     directory, or an earlier start found the broker ID in use
+   * @throws io.tidemark.common.StorageException if the data directory cannot be used, for example
    *     because this version does not support its feature level
    */
   public static Tidemark get(ClassicActorSystemProvider system) {
@@ -87,57 +98,69 @@ public final class Tidemark implements Extension {
   }
 
   /**
-   * Checks the settings of a node, its storage and its clients, before there is an actor system.
+   * Validates the settings of a node, its storage and its clients. Call this before creating the
+   * actor system, to report mistakes before anything starts.
    *
-   * @throws IllegalArgumentException when one is wrong; names path, value and what is allowed
+   * @throws IllegalArgumentException if a setting is invalid. The message gives its path, its value
+   *     and the allowed values
    */
   public static void checkSettings(Config config) {
     TidemarkSettings.check(config);
   }
 
-  /** Producers, readers and topics. */
+  /**
+   * Returns the node's shared client for producers, consumers and administration. It stops together
+   * with the node.
+   */
   public TidemarkClient client() {
     return node.client();
   }
 
-  /** The actor system in which this node runs. */
+  /** Returns the actor system in which this node runs. */
   public ActorSystem<?> system() {
     return node.system();
   }
 
-  /** This node's broker id. */
+  /** Returns this node's broker ID. */
   public int brokerId() {
     return node.brokerId();
   }
 
-  /** The {@code host:port} for {@link TidemarkClient#connect}. */
+  /**
+   * Returns the {@code host:port} of this node's client port, for use with {@link
+   * TidemarkClient#connect}.
+   */
   public String clientAddress() {
     return node.clientAddress();
   }
 
   /**
-   * Whether the controller has accepted this node, and the node has heard from it in the last six
-   * seconds. False after the node has failed, and while {@code tidemark.restore.from} fills the
-   * cluster. For readiness checks: it never waits.
+   * Returns whether the controller has accepted this node and has been heard from within the last
+   * six seconds. The result is false after the node has failed, and while the cluster is being
+   * restored from {@code tidemark.restore.from}. This method never blocks, so it is suitable for
+   * readiness checks.
    */
   public boolean isReady() {
     return node.isReady();
   }
 
   /**
-   * Completes when {@link #isReady} is true for the first time. It has no time limit. It fails with
-   * {@link IllegalStateException} if the actor system ends before.
+   * Returns a stage that completes when {@link #isReady} first becomes true. It has no timeout, but
+   * fails with {@link IllegalStateException} if the actor system terminates first.
    */
   public CompletionStage<Done> whenReady() {
     return ApplicationDispatcher.pool(system()).deliver(node.whenReady());
   }
 
-  /** Whether this node is the active controller, as far as it knows. Never waits. */
+  /**
+   * Returns whether this node currently believes that it is the active controller. This method
+   * never blocks.
+   */
   public boolean isController() {
     return node.isController();
   }
 
-  /** Which nodes were fenced, and how long their entities were away. */
+  /** Returns the entity failovers that this node has observed. */
   public Failovers failovers() {
     return failovers;
   }
@@ -157,28 +180,33 @@ public final class Tidemark implements Extension {
   }
 
   /**
-   * Completes with the reason when this node's directory has the data of another cluster, or is a
-   * copy of another node's. Such a node can never join this cluster: end it.
+   * Returns a stage that completes with the first failure that prevents this node from continuing.
+   * It does not complete on a graceful shutdown.
    *
-   * <p>It also completes when the node has failed: one of its vital actors or threads has failed,
-   * or this version does not support the cluster's feature level. The node then terminates its
-   * actor system by itself.
+   * <p>After {@link NodeFailure.Reason#DIRECTORY_REJECTED}, the node can never join the cluster,
+   * and the application should call {@link #stop}. After any other failure, the node terminates its
+   * actor system itself.
    */
   public CompletionStage<NodeFailure> whenFailed() {
     return ApplicationDispatcher.pool(system()).deliver(node.whenFailed());
   }
 
   /**
-   * Joins the Akka cluster of the active controller. If this node is the controller, it forms the
-   * cluster. For systems without seed nodes or another way to join.
+   * Joins the Akka cluster of the active controller, or forms that cluster if this node is the
+   * controller. Use this instead of seed nodes or another bootstrap mechanism.
    *
-   * @param restartNode runs when this node is in another cluster than the controller. End the actor
-   *     system then, and start a new one
+   * @param restartNode called if this node turns out to be in a different Akka cluster from the
+   *     controller. It should terminate the actor system and arrange for a new one to start
    */
   public void joinCluster(Runnable restartNode) {
     node.joinCluster(restartNode);
   }
 
+  /**
+   * Shuts the node down by <b>terminating its actor system</b>, which by default runs coordinated
+   * shutdown. The stage completes when the system has terminated, so its callbacks cannot use the
+   * system's dispatchers. Calling this method again waits for the same termination.
+   */
   public CompletionStage<Done> stop() {
     system().terminate();
     return system().getWhenTerminated();

@@ -1,6 +1,9 @@
 /**
- * Runs a node of Tidemark in an actor system. Start at {@link io.tidemark.cluster.Tidemark}, which
- * starts the node and gives its client.
+ * Embeds a Tidemark node in an application's actor system.
+ *
+ * <p>Start with {@link Tidemark}, which starts the node, reports its readiness and failures, and
+ * provides its client. An application that only uses a cluster running elsewhere needs no node, and
+ * calls {@link io.tidemark.client.TidemarkClient#connect} instead.
  */
 @NullMarked
 package io.tidemark.cluster;

@@ -1,13 +1,19 @@
 package io.tidemark.common;
 
-/** When the leader answers a write. */
+/** Determines when a write is acknowledged, trading latency against durability. */
 public enum Acks {
-  /** When the leader has received it. It may be lost without an error. */
+  /**
+   * Acknowledge when the leader has received the record, which may then be lost without an error.
+   */
   NONE,
   /**
-   * When it is in the leader's log. It is lost if the leader fails before others have copied it.
+   * Acknowledge when the record is in the leader's log. It is lost if the leader fails before the
+   * followers have copied it.
    */
   LEADER,
-  /** When the high watermark has passed it. It survives as long as one in-sync replica survives. */
+  /**
+   * Acknowledge when all in-sync replicas have the record. It survives as long as one of these
+   * replicas survives.
+   */
   ALL
 }

@@ -4,15 +4,16 @@ import java.time.Instant;
 import java.util.UUID;
 
 /**
- * A complete backup: the committed state of a whole cluster at one instant.
+ * Identifies a complete backup, which holds the committed state of a whole cluster at one instant.
  *
- * @param clusterId the cluster that it was taken of
- * @param id higher for each later backup of that cluster
- * @param timeMs the instant by the clocks of most nodes, in ms since the epoch
+ * @param clusterId the ID of the cluster that was backed up
+ * @param id a number that increases with each backup of that cluster
+ * @param timeMs the time of the backup according to the majority of the nodes' clocks, in
+ *     milliseconds since the epoch
  */
 public record Backup(UUID clusterId, long id, long timeMs) {
 
-  /** The instant of the backup. */
+  /** Returns {@link #timeMs} as an instant. */
   public Instant time() {
     return Instant.ofEpochMilli(timeMs);
   }

@@ -1,12 +1,12 @@
 package io.tidemark.common;
 
-/** The state of a group, with Kafka's names. */
+/** The state of a consumer group, named as in Kafka. */
 public enum GroupState {
-  /** It has no members. */
+  /** The group has no members, but may have committed offsets. */
   EMPTY,
-  /** It waits for its members to join again. */
+  /** The group is waiting for its members to rejoin. */
   PREPARING_REBALANCE,
-  /** Its members wait for their assignments. */
+  /** The members are waiting for their assignments. */
   COMPLETING_REBALANCE,
   /** Each member has its assignment. */
   STABLE

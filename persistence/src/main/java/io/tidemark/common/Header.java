@@ -4,9 +4,10 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A header of a record. Keys may repeat.
+ * A named piece of metadata on a record, such as a trace ID.
  *
- * @param key never null
- * @param value null when absent, which is not the same as empty
+ * @param key the header's name, which may occur more than once in a record
+ * @param value the bytes between the buffer's position and limit, or null, which is distinct from
+ *     an empty value
  */
 public record Header(String key, @Nullable ByteBuffer value) {}

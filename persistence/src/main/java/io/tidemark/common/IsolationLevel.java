@@ -2,11 +2,11 @@ package io.tidemark.common;
 
 /** Decides whether a reader sees the records of open and aborted transactions (KIP-98). */
 public enum IsolationLevel {
-  /** All replicated records, as soon as possible. */
+  /** Shows every replicated record, even if its transaction is still open or was aborted. */
   READ_UNCOMMITTED,
   /**
-   * Records of committed transactions, and those outside of transactions. An open transaction holds
-   * back all later records of its partitions.
+   * Shows only non-transactional records and the records of committed transactions. An open
+   * transaction holds back all later records in its partitions.
    */
   READ_COMMITTED
 }

@@ -24,10 +24,12 @@ package io.tidemark.common;
  * </ul>
  */
 public final class JournalException extends TidemarkException {
+  /** Creates an exception with an error code and a message for the operator. */
   public JournalException(ErrorCode error, String message) {
     super(error, message);
   }
 
+  /** Creates an exception that also has an underlying cause. */
   public JournalException(ErrorCode error, String message, Throwable cause) {
     super(error, message, cause);
   }

@@ -8,10 +8,12 @@ package io.tidemark.common;
 public final class StorageException extends TidemarkException {
   private static final long serialVersionUID = 1L;
 
+  /** Creates an exception whose message names the directory and the remedy. */
   public StorageException(String message) {
     super(ErrorCode.KAFKA_STORAGE_ERROR, message);
   }
 
+  /** Creates an exception that also has an underlying cause. */
   public StorageException(String message, Throwable cause) {
     super(ErrorCode.KAFKA_STORAGE_ERROR, message, cause);
   }

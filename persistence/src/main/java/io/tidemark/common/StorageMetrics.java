@@ -14,27 +14,28 @@ public interface StorageMetrics {
   StorageMetrics NONE = new StorageMetrics() {};
 
   /**
-   * A group commit has finished, and its entries are acknowledged now.
+   * Called when a group commit, which writes several entries together, has finished.
    *
-   * @param entries number of entries, at least 1
-   * @param bytes size of the entries
-   * @param forceNanos duration of the flush in nanoseconds; 0 when there was none, as with the
+   * @param entries the number of entries, at least 1
+   * @param bytes the total size of the entries
+   * @param forceNanos the duration of the flush in nanoseconds, or 0 if there was none, as with the
    *     flush policy {@code os}
    */
   default void committed(int entries, long bytes, long forceNanos) {}
 
   /**
-   * A log was opened.
+   * Called when a log has been opened.
    *
-   * @param nanos duration in nanoseconds
-   * @param bytesScanned bytes that were read and checked
+   * @param persistenceId identifies the log
+   * @param nanos the duration of the recovery in nanoseconds
+   * @param bytesScanned the number of bytes that were read and checked
    */
   default void recovered(String persistenceId, long nanos, long bytesScanned) {}
 
   /**
-   * The number of open segments has changed.
+   * Called when the number of segments in open logs changes.
    *
-   * @param delta the change; negative when there are fewer
+   * @param delta the change, which is negative for a decrease
    */
   default void segments(int delta) {}
 }

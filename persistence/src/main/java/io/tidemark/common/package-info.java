@@ -1,6 +1,11 @@
 /**
- * Values that applications, the protocol and the storage share. All exceptions of the API extend
- * {@link io.tidemark.common.TidemarkException}.
+ * Contains the types that several parts of the API share, such as record headers, access rules, and
+ * descriptions of partitions and backups.
+ *
+ * <p>All of Tidemark's exceptions extend {@link TidemarkException}. Base decisions on its {@link
+ * ErrorCode}, because the wording of messages may change. Apart from {@link StorageMetrics}, the
+ * interfaces in this package describe results. They may gain methods in any release and are not
+ * meant to be implemented by applications.
  */
 @NullMarked
 package io.tidemark.common;

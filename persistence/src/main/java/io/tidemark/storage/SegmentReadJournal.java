@@ -25,13 +25,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * The read journal plugin. It reads acknowledged events directly from the segment files. It skips
- * deleted events, and an unreadable event fails the stream.
+ * The Persistence Query plugin for the local journal. It reads acknowledged events directly from
+ * this node's segment files. Deleted events are skipped, and an unreadable event fails the stream.
+ *
+ * <pre>{@code
+ * PersistenceQuery.get(system)
+ *     .getReadJournalFor(SegmentReadJournal.Java.class, SegmentReadJournal.IDENTIFIER)
+ *     .currentEventsByPersistenceId("cart-17", 0, Long.MAX_VALUE);
+ * }</pre>
  */
 public final class SegmentReadJournal {
   /** The configuration path, which identifies the plugin in {@code PersistenceQuery}. */
   public static final String IDENTIFIER = PluginSettings.READ_JOURNAL;
 
+  /** Called by Akka when it loads the plugin. Applications use {@code PersistenceQuery} instead. */
   private SegmentReadJournal() {}
 
   /** The Java API of the queries. */

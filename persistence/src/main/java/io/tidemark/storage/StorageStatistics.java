@@ -3,7 +3,8 @@ package io.tidemark.storage;
 import io.tidemark.internal.journal.metrics.StorageCounters;
 
 /**
- * The storage's statistics at one moment. A commit that happens meanwhile may be counted partly.
+ * An immutable snapshot of the local storage's counters since it was opened. A commit that
+ * coincides with the snapshot may be included in only some of the counters.
  */
 public final class StorageStatistics {
   private final StorageCounters.Snapshot counted;
@@ -12,60 +13,60 @@ public final class StorageStatistics {
     this.counted = counted;
   }
 
-  /** The number of group commits. */
+  /** Returns the number of group commits, each of which writes one or more entries. */
   public long commits() {
     return counted.commits();
   }
 
-  /** The number of entries in all commits. */
+  /** Returns the number of entries in all commits. */
   public long entries() {
     return counted.entries();
   }
 
-  /** The size of all committed entries. */
+  /** Returns the total size of all committed entries in bytes. */
   public long bytes() {
     return counted.bytes();
   }
 
-  /** The average number of entries per commit; 0 when there are none. */
+  /** Returns the average number of entries per commit, or 0 before the first commit. */
   public double entriesPerCommit() {
     return counted.entriesPerCommit();
   }
 
-  /** The number of logs that were opened. */
+  /** Returns how many times a log was opened. */
   public long recoveries() {
     return counted.recoveries();
   }
 
-  /** The total time for opening logs. */
+  /** Returns the total time spent opening logs, in nanoseconds. */
   public long recoveryNanos() {
     return counted.recoveryNanos();
   }
 
-  /** The bytes that were read and checked to open logs. */
+  /** Returns the number of bytes that were read and checked while opening logs. */
   public long recoveryBytes() {
     return counted.recoveryBytes();
   }
 
-  /** The number of segments of open logs. */
+  /** Returns the current number of segments in open logs. */
   public long segments() {
     return counted.segments();
   }
 
-  /** The number of flushes. */
+  /** Returns the number of flushes to disk. */
   public long flushes() {
     return counted.flush().count();
   }
 
-  /** The total time of all flushes. */
+  /** Returns the total duration of all flushes in nanoseconds. */
   public long flushNanos() {
     return counted.flush().sumNanos();
   }
 
   /**
-   * A percentile of the flushes' durations, at most an eighth too high.
+   * Returns a percentile of the flush durations in nanoseconds, overestimated by at most 12.5%.
    *
-   * @param percentile above 0 and up to 100
+   * @param percentile above 0 and up to 100, for example 99.9
    */
   public long flushPercentileNanos(double percentile) {
     return counted.flush().percentileNanos(percentile);

@@ -4,7 +4,16 @@ import akka.actor.ClassicActorSystemProvider;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.journal.LocalStorage;
 
-/** The local storage of an actor system, which its replicas and its persistent actors share. */
+/**
+ * Gives access to the statistics of an actor system's local storage, which partition replicas and
+ * the local journal share.
+ *
+ * <pre>{@code
+ * long slowFlushNanos = TidemarkStorage.get(system).metrics().flushPercentileNanos(99);
+ * }</pre>
+ *
+ * <p>The storage stays open until the actor system terminates.
+ */
 public final class TidemarkStorage {
   private final LocalStorage storage;
 
@@ -21,7 +30,7 @@ public final class TidemarkStorage {
     return new TidemarkStorage(LocalStorage.get(system));
   }
 
-  /** Statistics since the storage was opened. Reading them every second is cheap. */
+  /** Returns a snapshot of the statistics. This is cheap enough to call every second. */
   public StorageStatistics metrics() {
     return new StorageStatistics(storage.metrics());
   }

@@ -1,6 +1,9 @@
 /**
- * The local storage as applications see it: its statistics, and the read journal for their own
- * persistent actors. Start at {@link io.tidemark.storage.TidemarkStorage}.
+ * Lets applications observe the storage on a node's own disk.
+ *
+ * <p>{@link TidemarkStorage} reports statistics about writes, flushes and recovery. {@link
+ * SegmentReadJournal} queries the events of persistent actors that use the local journal, which is
+ * not replicated.
  */
 @NullMarked
 package io.tidemark.storage;

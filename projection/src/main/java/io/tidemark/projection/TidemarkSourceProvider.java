@@ -18,35 +18,31 @@ import java.util.function.Supplier;
 import scala.Option;
 
 /**
- * A source for Akka Projections that reads one partition in order. It starts at the offset that the
- * projection stored last.
+ * Feeds one partition of a topic to an Akka Projection, starting after the projection's stored
+ * offset, or at the earliest record if there is none.
  *
- * <p>For a whole topic, start one instance for each partition. {@code ShardedDaemonProcess} spreads
- * them over the nodes. They share the projection's name, and the partition is the key: {@code
- * ProjectionId.of("balances", partition.toString())}.
+ * <pre>{@code
+ * TopicPartition partition = new TopicPartition("payments", 0);
+ * ProjectionId id = ProjectionId.of("balances", partition.toString());
+ * var provider = TidemarkSourceProvider.create(consumerSettings, partition);
+ * }</pre>
  *
- * <p>Each instance reads one partition only. A projection that handles records in groups stores the
- * offset of the last record alone. With several partitions, it would read the records of the others
- * again after a restart. It does not use a consumer group, so no other member can take its
- * partition away.
+ * <p>To process a whole topic, run one projection per partition, for example with {@code
+ * ShardedDaemonProcess}. A provider is limited to one partition because a grouped projection stores
+ * only the offset of its last record, and would reread the other partitions after a restart. No
+ * consumer group is involved, so the partition is never revoked.
  *
- * <p>The stored value is the offset and leader epoch of the last record, for example {@code 41@3},
- * and the topic's ID. The offset also covers the transaction markers that directly follow the
- * record. The value's key is the partition's name. The epoch shows after a restart whether an
- * unclean leader election has replaced records that the projection had processed (KIP-320).
+ * <p>The stored offset is keyed by the partition's name. It contains the last record's offset and
+ * leader epoch, such as {@code 41@3}, followed by the topic's ID, and also covers any transaction
+ * markers directly after that record.
  *
- * <p>A projection without a stored offset starts at the earliest record. {@code offset-reset} has
- * no effect: a read model with a gap, or with records counted twice, would not be noticed later.
- * Instead, the stream fails with
- *
- * <ul>
- *   <li>{@link io.tidemark.client.OffsetOutOfRangeException} when retention has deleted the next
- *       record
- *   <li>{@link io.tidemark.client.LogTruncationException} when records were replaced
- *   <li>{@link io.tidemark.client.ReadException} when the topic was deleted and created again
- * </ul>
- *
- * Then call {@code ProjectionManagement.updateOffset} with {@link #offset} to continue elsewhere.
+ * <p>The setting {@code offset-reset} is ignored, because skipping or repeating records would
+ * silently corrupt the read model. Instead, the stream fails with {@link
+ * io.tidemark.client.OffsetOutOfRangeException} if retention has deleted the next record, with
+ * {@link io.tidemark.client.LogTruncationException} if an unclean leader election has replaced
+ * processed records, and with {@link io.tidemark.client.ReadException} if the topic was recreated.
+ * To continue elsewhere, pass the result of {@link #offset(TopicPartition, long, int)} to {@code
+ * ProjectionManagement.updateOffset}.
  */
 public final class TidemarkSourceProvider<K, V>
     extends SourceProvider<MergeableOffset<String>, ConsumerRecord<K, V>> {
@@ -59,7 +55,8 @@ public final class TidemarkSourceProvider<K, V>
   }
 
   /**
-   * @param settings whose group, if any, is not used
+   * Creates a provider for one partition. The group ID and the offset reset policy of the settings
+   * are ignored.
    */
   public static <K, V> TidemarkSourceProvider<K, V> create(
       ConsumerSettings<K, V> settings, TopicPartition partition) {
@@ -67,12 +64,12 @@ public final class TidemarkSourceProvider<K, V>
   }
 
   /**
-   * The offset to store for a projection that continues after a record.
+   * Returns the offset to store so that a projection continues after a given record.
    *
-   * @param offset of that record, from 0
-   * @param leaderEpoch of that record, −1 when it is not known: then a replaced record is not
-   *     noticed
-   * @throws IllegalArgumentException when the offset or the epoch is lower
+   * @param offset the record's offset, at least 0
+   * @param leaderEpoch the record's leader epoch, or -1 if it is unknown, in which case log
+   *     truncation cannot be detected
+   * @throws IllegalArgumentException if the offset is negative or the epoch is below -1
    */
   public static MergeableOffset<String> offset(
       TopicPartition partition, long offset, int leaderEpoch) {

@@ -239,9 +239,9 @@ public final class DivergenceTimeline {
     ledger.consumed(readFrom(ledger.consumerOffset()));
     // The node that answers may not have the latest metadata yet.
     TopicDescription current =
-        ConditionPoller.until(
-            "all running nodes to be in the ISR",
-            () -> client.describeTopic(TOPIC).toCompletableFuture().join(),
+        cluster.awaitTopic(
+            "running nodes in sync",
+            TOPIC,
             it -> it.partitions().stream().anyMatch(this::isCurrent));
     environment.progress().end();
     observer.reached(step, current.partitions().get(0), List.copyOf(replicas.values()));
