@@ -25,12 +25,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A client's connection to the client port of one broker. Requests wait in order until it is open.
- * An answer reaches only the request with its number. Thread-safe.
+ * A client's TCP connection to the client port of one broker. This class is thread-safe.
+ *
+ * <p>Requests are queued in order until the handshake has finished. Each carries a correlation ID,
+ * so that the broker may respond in any order. When the connection closes, all pending requests
+ * fail, and the owner must create a new instance to reconnect.
  */
 public final class BrokerConnection {
   /** Longer than a broker takes for any answer. */
-  private static final long ANSWER_NANOS = 60_000_000_000L;
+  private static final long RESPONSE_TIMEOUT_NANOS = 60_000_000_000L;
 
   private static final int MAX_FRAME_BYTES = 1 << 30;
 
@@ -41,10 +44,12 @@ public final class BrokerConnection {
 
   private record Outgoing(int number, Object request, FrameFormat.Frame frame) {}
 
-  private final Map<Integer, PendingRequest> calls = new ConcurrentHashMap<>();
-  private final AtomicInteger numbers = new AtomicInteger();
+  private final Map<Integer, PendingRequest> pendingRequests = new ConcurrentHashMap<>();
+  private final AtomicInteger correlationIds = new AtomicInteger();
 
-  /** For at most the time of a look-up in the DNS and a greeting. */
+  /**
+   * Requests that wait for the DNS lookup and the handshake to finish.
+   */
   private final List<Outgoing> waiting = new ArrayList<>();
 
   private final CompletableFuture<String> closeRequested = new CompletableFuture<>();
@@ -91,11 +96,11 @@ public final class BrokerConnection {
   private void failed(String reason) {
     failedAt = System.nanoTime();
     failure = new IOException(reason);
-    calls.keySet().forEach(number -> fail(number, failure));
+    pendingRequests.keySet().forEach(number -> fail(number, failure));
   }
 
   private void fail(int number, IOException reason) {
-    PendingRequest call = calls.remove(number);
+    PendingRequest call = pendingRequests.remove(number);
     if (call != null) {
       call.answer().completeExceptionally(reason);
     }
@@ -117,14 +122,14 @@ public final class BrokerConnection {
 
   /** Completes with a {@link ReplicaMessage.Reply}, or with an {@link IOException}. */
   public CompletableFuture<Object> ask(ReplicaMessage.Ask ask) {
-    int number = numbers.incrementAndGet();
+    int number = correlationIds.incrementAndGet();
     return send(
         ReplicaMessage.Reply.class, new Outgoing(number, ask, FrameFormat.call(number, ask)));
   }
 
   /** Completes with the answer, or with an {@link IOException}. */
   public CompletableFuture<Object> ask(BrokerMessage request) {
-    int number = numbers.incrementAndGet();
+    int number = correlationIds.incrementAndGet();
     ClientMessageCodec.Kind<?, ?> kind = ClientMessageCodec.kindOf(request);
     return send(
         kind.answer(), new Outgoing(number, request, FrameFormat.call(number, kind, request)));
@@ -133,16 +138,16 @@ public final class BrokerConnection {
   private CompletableFuture<Object> send(Class<?> type, Outgoing outgoing) {
     int number = outgoing.number();
     PendingRequest call = new PendingRequest(type, System.nanoTime(), new CompletableFuture<>());
-    calls.put(number, call);
+    pendingRequests.put(number, call);
     if (failure != null) {
       fail(number, failure);
-    } else if (open != null || !hold(outgoing)) {
+    } else if (open != null || !queueUntilOpen(outgoing)) {
       transmit(open, outgoing);
     }
     return call.answer();
   }
 
-  private synchronized boolean hold(Outgoing outgoing) {
+  private synchronized boolean queueUntilOpen(Outgoing outgoing) {
     return open == null && waiting.add(outgoing);
   }
 
@@ -157,7 +162,7 @@ public final class BrokerConnection {
       connection.send(outgoing.frame());
       return;
     }
-    PendingRequest call = calls.remove(outgoing.number());
+    PendingRequest call = pendingRequests.remove(outgoing.number());
     if (call != null) {
       String reason =
           "this request needs feature level %s, but the broker runs an older version that ends at level %s; upgrade all nodes, and then run 'tidemark raise-feature-level'"
@@ -185,22 +190,22 @@ public final class BrokerConnection {
         return;
       }
       int number = body.getInt();
-      PendingRequest call = calls.get(number);
+      PendingRequest call = pendingRequests.get(number);
       if (call != null) {
         Object answer =
             ClientMessageCodec.isData(kind)
                 ? DataMessageCodec.read(kind, body, ClientMessageCodec.NO_REFS)
                 : ClientMessageCodec.read(call.type(), body);
         call.answer().complete(call.type().cast(answer));
-        calls.remove(number);
+        pendingRequests.remove(number);
       }
     }
 
     @Override
     public void tick(long now) {
-      calls.forEach(
+      pendingRequests.forEach(
           (number, call) -> {
-            if (now - call.sentAt() > ANSWER_NANOS) {
+            if (now - call.sentAt() > RESPONSE_TIMEOUT_NANOS) {
               fail(number, new IOException("no answer within a minute"));
             }
           });

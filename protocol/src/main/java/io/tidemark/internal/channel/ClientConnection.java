@@ -11,7 +11,14 @@ import io.tidemark.internal.wire.DataMessageCodec;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.nio.ByteBuffer;
 
-/** A broker's end of a client's connection. All requests on it have the caller of its greeting. */
+/**
+ * The broker's end of a TCP connection from a Tidemark client. It decodes requests, passes them to
+ * a {@link ClientRequestHandler} on behalf of the principal that authenticated in the handshake,
+ * and sends the responses back.
+ *
+ * <p>To apply backpressure, it stops reading from the socket while that principal exceeds its quota
+ * or its share of the memory for requests.
+ */
 final class ClientConnection implements FramedConnection.Handler, ClientMemoryLimiter.Holder {
   /** The memory of the objects around an unanswered request. */
   private static final int REQUEST_BYTES = 1 << 10;
@@ -25,7 +32,10 @@ final class ClientConnection implements FramedConnection.Handler, ClientMemoryLi
   private final PrincipalQuota quota;
   private final IdentityCheck node;
 
-  /** A client may have connected before either side knew a cluster. */
+  /**
+   * Whether the client knew no cluster ID when it connected. It is sent this node's identity once
+   * the node has a cluster ID, so that it can refuse nodes of other clusters from then on.
+   */
   private boolean owesIdentity;
 
   ClientConnection(

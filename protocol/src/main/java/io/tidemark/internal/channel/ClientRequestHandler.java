@@ -7,7 +7,10 @@ import io.tidemark.internal.security.PrincipalQuota;
 import io.tidemark.internal.wire.BrokerMessage;
 import java.util.function.Consumer;
 
-/** Answers the requests of the client port. An exception closes the connection of the request. */
+/**
+ * Handles the requests that arrive on a broker's client port, where applications outside of the
+ * Akka cluster connect. If a method throws, the request's connection is closed.
+ */
 public interface ClientRequestHandler {
   PrincipalQuota quotaOf(Caller caller);
 

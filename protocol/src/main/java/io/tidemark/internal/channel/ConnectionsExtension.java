@@ -37,8 +37,11 @@ import java.util.function.Function;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the ports and connections of an actor system, and closes them when it ends. Greetings have
- * a thread of their own, so that strangers and TLS handshakes never delay records.
+ * The Akka extension that opens Tidemark's own TCP ports and outgoing connections, and closes them
+ * when the actor system terminates.
+ *
+ * <p>It owns the credentials and the selector threads. Handshakes run on a separate thread, so that
+ * TLS negotiation and unauthenticated peers cannot delay replication.
  */
 public final class ConnectionsExtension implements Extension {
   private static final class Id extends ExtensionId<ConnectionsExtension> {
@@ -55,8 +58,8 @@ public final class ConnectionsExtension implements Extension {
   private final ExtendedActorSystem classic;
   private final Config config;
   private final Address self;
-  private final HandshakeCredentials own;
-  private final SelectorLoop greeter;
+  private final HandshakeCredentials credentials;
+  private final SelectorLoop handshakeLoop;
   private final SelectorLoop data;
 
   /** Returns the instance of the actor system, and creates it at the first call. */
@@ -69,14 +72,14 @@ public final class ConnectionsExtension implements Extension {
     this.config = system.settings().config();
     this.self = system.address();
     SecuritySettings settings = SecuritySettings.from(config);
-    this.own =
+    this.credentials =
         new HandshakeCredentials(
             self.toString(),
             settings,
             settings.tls() ? new MutualTls(classic) : null,
             ProtocolVersions.CURRENT,
             ActorSystemIdentity.get(system));
-    this.greeter = newLoop("tidemark-greetings");
+    this.handshakeLoop = newLoop("tidemark-greetings");
     this.data = newLoop("tidemark-data", true);
   }
 
@@ -121,12 +124,12 @@ public final class ConnectionsExtension implements Extension {
         port.toString(),
         new InetSocketAddress(host(), port.number(config)),
         port.setting(),
-        ServerHandshake.protocol(own, port));
+        ServerHandshake.protocol(credentials, port));
   }
 
   PortListener listen(
       String name, InetSocketAddress address, String setting, PortListener.Protocol protocol) {
-    return listen(name, address, setting, protocol, greeter);
+    return listen(name, address, setting, protocol, handshakeLoop);
   }
 
   PortListener listen(
@@ -159,7 +162,7 @@ public final class ConnectionsExtension implements Extension {
 
   /** Null without TLS. */
   MutualTls certificates() {
-    return own.certificates();
+    return credentials.certificates();
   }
 
   /**
@@ -171,7 +174,7 @@ public final class ConnectionsExtension implements Extension {
    */
   public FramedConnection connect(ConnectionTarget target, Consumer<FramedConnection> opened)
       throws IOException {
-    return connect(target, own.identity(), opened);
+    return connect(target, credentials.identity(), opened);
   }
 
   FramedConnection connect(
@@ -180,16 +183,16 @@ public final class ConnectionsExtension implements Extension {
     FramedConnection connection =
         new FramedConnection(
             SocketChannel.open(),
-            own.certificates() == null ? null : own.certificates().calling(target.address()),
+            credentials.certificates() == null ? null : credentials.certificates().calling(target.address()),
             fault ->
                 log.warn(
                     () ->
                         "Connection to the %s port at %s: %s; it is retried"
                             .formatted(target.port(), target.address(), fault)));
-    ClientHandshake greeting = new ClientHandshake(connection, own.with(identity), target, opened);
+    ClientHandshake greeting = new ClientHandshake(connection, credentials.with(identity), target, opened);
     // If the loop ends before it runs the task, it closes the socket.
-    connection.join(greeter);
-    greeter.schedule(0, () -> connection.greet(greeting, target.address()));
+    connection.join(handshakeLoop);
+    handshakeLoop.schedule(0, () -> connection.greet(greeting, target.address()));
     return connection;
   }
 
@@ -211,7 +214,7 @@ public final class ConnectionsExtension implements Extension {
     listener.accept(
         (connection, principal) -> {
           ClientConnection client =
-              new ClientConnection(connection, principal, service, memory, own.identity());
+              new ClientConnection(connection, principal, service, memory, credentials.identity());
           connection.open(loop, client, frameBytes);
           connection.closed().thenRun(client::progressed);
         });
@@ -219,7 +222,7 @@ public final class ConnectionsExtension implements Extension {
 
   /** Runs a short task on the thread of the greetings, unless the actor system has ended. */
   public void schedule(long delayNanos, Runnable task) {
-    greeter.schedule(delayNanos, task);
+    handshakeLoop.schedule(delayNanos, task);
   }
 
   SelectorLoop dataLoop() {

@@ -40,18 +40,18 @@ import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Separate connections for the data path, in addition to the actor system's transport. A message
- * then passes through fewer threads. Other messages do not wait behind records.
+ * Carries requests to replicas, such as produce and fetch requests, over dedicated TCP connections
+ * between nodes. Compared with Akka's remoting (Artery), a message passes through fewer threads,
+ * and other actor messages do not queue behind large record batches.
  *
- * <p>A request is addressed to a node, which finds the replica by the request's partition. So a
- * sender looks up each node once, and no replica: see {@link NodeRoute}.
+ * <p>A request is addressed to a node, which finds the replica by the request's partition. Each
+ * node that runs a broker listens on a data port, and other nodes connect when they have a request
+ * for it. Without a connection, messages fall back to Artery (see {@link NodeRoute}). They always
+ * use Artery in Akka's test mode, where the transport must see every message.
  *
- * <p>A node with a broker listens. Another node connects when it has a request, and answers use the
- * same connection. If there is no connection, the actor system's transport carries the messages. A
- * test transport that must see every message carries all of them.
- *
- * <p>A received request reaches only a replica, and its answer goes only to the node at the other
- * end of the connection. A received reply reaches only an actor that has asked that node.
+ * <p>Invariant: a peer cannot use a connection to reach arbitrary actors. A request is delivered
+ * only to a replica, and only if its reply goes back to that peer. A reply is delivered only to an
+ * actor that has recently sent a request to that peer.
  */
 public final class DataChannels implements Extension, ActorMessageSender {
   private static final Logger LOG = LoggerFactory.getLogger(DataChannels.class);
@@ -337,6 +337,7 @@ public final class DataChannels implements Extension, ActorMessageSender {
   }
 
   private void deliver(Address peer, Ask request) {
+    // Otherwise a peer could make a replica send its reply to any actor of this node.
     if (request.replyTo().path().address().equals(peer)) {
       replicas.accept(request);
     }

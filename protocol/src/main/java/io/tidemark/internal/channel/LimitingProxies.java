@@ -14,11 +14,16 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 
 /**
- * Puts Tidemark's limits in front of Akka's servers, which have too few of their own. Such a server
- * then listens on the loopback address only.
+ * Starts TCP proxies in front of Akka's remoting port (Artery) and HTTP server, so that
+ * unauthenticated peers cannot exhaust the node's memory by opening connections.
+ *
+ * <p>A proxy limits the number of connections and the duration of the handshake. The server behind
+ * it listens only on the loopback address, so the proxy cannot be bypassed.
  */
 public final class LimitingProxies {
-  /** Browsers send cookies, so a request cannot keep to the limit of a greeting. */
+  /**
+   * Larger than the limit for Tidemark's handshake, because browsers send cookies.
+   */
   private static final int MAX_HEADER_BYTES = 16 << 10;
 
   /** An open HTTP port. It has its own selector threads, so ending them closes all its sockets. */

@@ -16,7 +16,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * An open data connection to another node. It turns messages into frames, and frames into messages.
+ * An established TCP connection that carries replica requests and their replies between two nodes.
+ * It encodes outgoing messages as frames, and decodes incoming frames for {@link DataChannels}.
  */
 final class NodeConnection implements FramedConnection.Handler {
   private final FramedConnection connection;
@@ -91,7 +92,10 @@ final class NodeConnection implements FramedConnection.Handler {
     }
   }
 
-  /** A starting node may have accepted the greeting before it had read its metadata. */
+  /**
+   * Checks the peer's identity again, because a starting node may have accepted the connection
+   * before it knew which cluster it belongs to.
+   */
   @Override
   public void tick(long now) {
     identity

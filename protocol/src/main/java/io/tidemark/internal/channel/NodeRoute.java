@@ -10,18 +10,24 @@ import java.util.Deque;
 import java.util.function.Predicate;
 
 /**
- * The way to all replicas of one other node. Requests use the data connection. Without one, they go
- * through the actor system's transport, to the actor that a look-up has named. Without both, they
- * wait in order. Thread-safe.
+ * Chooses how requests reach the replicas on one other node. This class is thread-safe.
  *
- * <p>Invariant: the number of look-ups and of attempts to connect depends only on time. It does not
- * depend on the number of requests, senders or partitions.
+ * <p>Requests use the dedicated TCP connection to that node if it is open. Otherwise they go
+ * through Akka's remoting to the node's {@link ReplicaRequestReceiver}, whose actor ref and data
+ * port must be looked up first. Until either path is available, requests wait in a bounded queue.
+ *
+ * <p>Invariant: lookups and connection attempts are limited by time alone. A node that restarts is
+ * therefore not flooded with them, however many partitions and senders are waiting for it.
  */
 final class NodeRoute {
-  /** The least time between two look-ups. */
+  /**
+   * The minimum time between two lookups.
+   */
   static final long LOOK_UP_NANOS = 200_000_000;
 
-  /** A ref is used for this long after a look-up. A node that has restarted has another one. */
+  /**
+   * How long the result of a lookup is used. It expires because a restart changes the actor ref.
+   */
   static final long REF_NANOS = 1_000_000_000;
 
   /** By then, the sender of a waiting request has repeated it or given up. */
@@ -55,20 +61,22 @@ final class NodeRoute {
   }
 
   private final Network network;
-  private final Deque<QueuedRequest> held = new ArrayDeque<>();
-  private long heldBytes;
+  private final Deque<QueuedRequest> queued = new ArrayDeque<>();
+  private long queuedBytes;
 
   /** Sends a request, unless it does not fit into a frame. Null without a connection. */
   private volatile Predicate<Ask> connection;
 
-  /** Null before the first look-up, and after the loss of a connection. */
+  /**
+   * The other node's receiver. Null before the first lookup, and after a connection is lost.
+   */
   private ActorRef<ReplicaMessage> replicas;
 
   private long locatedAt;
   private long lookUpAt;
   private long connectAt;
   private boolean awaitsConnection;
-  private boolean reminded;
+  private boolean timerScheduled;
 
   NodeRoute(Network network) {
     this.network = network;
@@ -80,16 +88,16 @@ final class NodeRoute {
   void ask(Ask ask) {
     Predicate<Ask> open = connection;
     if (open == null || !open.test(ask)) {
-      sendOrHold(ask);
+      sendOrQueue(ask);
     }
   }
 
-  private synchronized void sendOrHold(Ask ask) {
+  private synchronized void sendOrQueue(Ask ask) {
     long now = network.now();
     QueuedRequest request = new QueuedRequest(ask, now);
-    if (!send(ask, connection, now) && heldBytes + request.bytes() <= SocketWriteQueue.MAX_BYTES) {
-      held.add(request);
-      heldBytes += request.bytes();
+    if (!send(ask, connection, now) && queuedBytes + request.bytes() <= SocketWriteQueue.MAX_BYTES) {
+      queued.add(request);
+      queuedBytes += request.bytes();
       remind();
     }
     lookUp(now);
@@ -132,13 +140,13 @@ final class NodeRoute {
     }
     replicas = found.replicas();
     locatedAt = now;
-    sendHeld(connection, now);
+    sendQueued(connection, now);
   }
 
   synchronized void connected(Predicate<Ask> open) {
     awaitsConnection = false;
-    // First, so that no new request overtakes them.
-    sendHeld(open, network.now());
+    // Send the queued requests before publishing the connection, so that new ones cannot overtake.
+    sendQueued(open, network.now());
     connection = open;
   }
 
@@ -150,36 +158,36 @@ final class NodeRoute {
 
   synchronized void timePassed() {
     long now = network.now();
-    reminded = false;
-    while (!held.isEmpty() && now - held.peek().since() >= HOLD_NANOS) {
-      heldBytes -= held.remove().bytes();
+    timerScheduled = false;
+    while (!queued.isEmpty() && now - queued.peek().since() >= HOLD_NANOS) {
+      queuedBytes -= queued.remove().bytes();
     }
     if (awaitsConnection && now - (connectAt - CONNECT_NANOS) >= AWAIT_CONNECTION_NANOS) {
       awaitsConnection = false;
-      sendHeld(connection, now);
+      sendQueued(connection, now);
     }
-    if (!held.isEmpty()) {
+    if (!queued.isEmpty()) {
       lookUp(now);
     }
-    if (!held.isEmpty() || awaitsConnection) {
+    if (!queued.isEmpty() || awaitsConnection) {
       remind();
     }
   }
 
-  private void sendHeld(Predicate<Ask> open, long now) {
-    for (int left = held.size(); left > 0; left--) {
-      QueuedRequest request = held.remove();
+  private void sendQueued(Predicate<Ask> open, long now) {
+    for (int left = queued.size(); left > 0; left--) {
+      QueuedRequest request = queued.remove();
       if (send(request.ask(), open, now)) {
-        heldBytes -= request.bytes();
+        queuedBytes -= request.bytes();
       } else {
-        held.add(request);
+        queued.add(request);
       }
     }
   }
 
   private void remind() {
-    if (!reminded) {
-      reminded = true;
+    if (!timerScheduled) {
+      timerScheduled = true;
       network.remind(this);
     }
   }

@@ -12,10 +12,12 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Joins a caller with a server of this process, once the caller has finished its greeting.
+ * Forwards bytes between a remote peer and a server in this process, for one connection of {@link
+ * LimitingProxies}. The server is contacted only after the peer has completed its TLS handshake or
+ * sent its HTTP headers.
  *
- * <p>Invariant: a side is read only when the other has taken all earlier bytes. This bounds the
- * memory, and nothing is left unsent when a side closes.
+ * <p>Invariant: one side is read only when the other side has accepted all earlier bytes. This
+ * bounds the memory, and leaves nothing unsent when a side closes.
  */
 final class ProxyConnection implements FramedConnection.Unframed {
   private static final long MIN_WAIT_NANOS = 1_000_000;

@@ -6,8 +6,9 @@ import io.tidemark.internal.wire.ReplicaMessage;
 import java.util.function.Consumer;
 
 /**
- * The system actor that answers a node's look-ups. It also takes the requests for the node's
- * replicas that come through the actor system's transport.
+ * The system actor through which other nodes first contact this node's replicas. It tells them the
+ * port for dedicated data connections, and accepts replica requests over Akka's remoting while no
+ * such connection is open.
  */
 final class ReplicaRequestReceiver {
   /** The settings name its path as a destination of large messages. */

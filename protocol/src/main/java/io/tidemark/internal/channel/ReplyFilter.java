@@ -8,8 +8,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The actors that have recently sent a request to a node. Only they may get its replies.
- * Thread-safe.
+ * Remembers which local actors have recently sent a request to which node. {@link DataChannels}
+ * drops replies to all other actors, so that a peer cannot use a data connection to send messages
+ * to arbitrary actors. This class is thread-safe.
  */
 final class ReplyFilter {
 

@@ -5,7 +5,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/** Copies what a client has sent. {@link Map#copyOf} takes quadratic time for colliding keys. */
+/**
+ * Makes immutable copies of maps that a client has sent. {@link Map#copyOf} takes quadratic time
+ * for keys with colliding hash codes, which a hostile client could exploit, so this class uses a
+ * sorted map.
+ */
 public final class CollisionSafeMaps {
   private CollisionSafeMaps() {}
 

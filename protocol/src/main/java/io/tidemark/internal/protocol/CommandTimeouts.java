@@ -4,8 +4,10 @@ import java.nio.ByteBuffer;
 import java.util.function.IntToLongFunction;
 
 /**
- * How long the leader may still start each command of a request (M22). These are durations, so the
- * clocks of client and leader need not agree.
+ * The remaining timeout of each command in a request to state machines or the replicated journal.
+ * The leader does not start a command whose timeout has expired, because its caller has already
+ * given up (M22). Timeouts are sent as durations, so the clocks of client and leader need not
+ * agree.
  *
  * @param ageMs how much of each time has passed since the request was made
  * @param codes a byte for each command: milliseconds with 4 bits of exponent and 4 of mantissa,

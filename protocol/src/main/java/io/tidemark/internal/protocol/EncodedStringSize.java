@@ -3,7 +3,9 @@ package io.tidemark.internal.protocol;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** The bytes that strings take in a record. */
+/**
+ * Calculates the UTF-8 size of strings, to check size limits before a record is encoded.
+ */
 public final class EncodedStringSize {
   private EncodedStringSize() {}
 

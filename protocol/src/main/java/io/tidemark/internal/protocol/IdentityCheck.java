@@ -2,7 +2,11 @@ package io.tidemark.internal.protocol;
 
 import java.util.Optional;
 
-/** Decides whom a node or a client talks to. Any thread may call it. */
+/**
+ * Decides whether a peer belongs to the same cluster as this node or client. It prevents data from
+ * being exchanged with another cluster, for example after an address was reused or a disk was
+ * cloned. Implementations are thread-safe.
+ */
 public interface IdentityCheck {
   /**
    * @param reason a clause that names the other side, and says what to do

@@ -4,7 +4,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A list of byte strings in one buffer. Each has its length before it, in 32 bits. */
+/**
+ * Packs several byte strings, such as the commands of one request, into a single buffer and splits
+ * them again. Each part is preceded by its 32-bit length.
+ */
 public final class LengthPrefixedList {
   public static final int MAX_COUNT = 2_000;
   public static final ByteBuffer NONE = ByteBuffer.allocate(0).asReadOnlyBuffer();

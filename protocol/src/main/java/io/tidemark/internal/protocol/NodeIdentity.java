@@ -9,8 +9,12 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Who sends a message or opens a connection. A copy of a directory has all the IDs of its original,
- * so the identity also says where the node runs, and which voters its settings name.
+ * Identifies the sender of a message or the peer of a connection, so that the receiver can reject
+ * nodes of another cluster.
+ *
+ * <p>IDs alone are not enough, because a node that starts from a cloned data directory has the same
+ * IDs as the original. The identity therefore also includes the node's address, the controller
+ * voters in its configuration, and its last registration with the controller.
  *
  * @param cluster null until the sender knows one
  * @param generation of the controller quorum; each forced recovery begins a higher one
@@ -44,7 +48,10 @@ public record NodeIdentity(
    */
   public record Registered(long epoch, long process, int address, long until) {}
 
-  /** As in the cluster's {@code Origin}. */
+  /**
+   * The ID of the first cluster in a chain of restores, and the time of the latest restore, as in
+   * {@code RestoreOrigin}.
+   */
   public record Restored(UUID root, long sinceMs) {
     boolean succeeds(NodeIdentity known) {
       Restored earlier = known.restoredFrom;

@@ -4,8 +4,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
 /**
- * Shows on which node a group member or a transactional producer runs. It is the first half of
- * their random UUID, which coordinators store anyway. A false tag harms only its own client.
+ * A hash of a node's address that is embedded in the ID of a consumer group member or transactional
+ * producer. It lets a coordinator recognize the clients that ran on a failed node without waiting
+ * for their timeouts.
+ *
+ * <p>The tag replaces the first half of the client's random UUID, which coordinators store anyway.
+ * It is not verified, because a false tag harms only the client that sent it.
  *
  * @param bits a hash of the node's address
  */

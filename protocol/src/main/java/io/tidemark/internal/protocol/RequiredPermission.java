@@ -46,7 +46,7 @@ public record RequiredPermission(Operation operation, Resource resource, String 
   /** A text for messages. */
   @Override
   public String toString() {
-    // A request can repeat a refusal for each of its entries, so it is short and cheap.
+    // Truncate the name, because a response may repeat this text for every entry of a request.
     String shown = name.substring(0, Math.min(name.length(), MAX_SHOWN_LENGTH));
     return operation + " " + resource + (name.isEmpty() ? "" : " '" + shown + "'");
   }

@@ -3,7 +3,8 @@ package io.tidemark.internal.protocol;
 import io.tidemark.common.Acl.Operation;
 
 /**
- * A producer in one transaction.
+ * The transactional ID, producer ID and epoch with which a producer identifies itself in a
+ * transaction. Brokers use the epoch to fence earlier instances of the producer.
  *
  * @param legacy whether it is a Kafka client from before KIP-890. Such a client adds its partitions
  *     itself, and keeps its epoch after a transaction

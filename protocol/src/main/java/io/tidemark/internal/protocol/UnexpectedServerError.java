@@ -2,7 +2,10 @@ package io.tidemark.internal.protocol;
 
 import io.tidemark.common.ErrorCode;
 
-/** The answer to a request whose decision has thrown an exception. */
+/**
+ * Provides the error code and message that a client receives when handling its request has thrown
+ * an unexpected exception, which indicates a bug in Tidemark.
+ */
 public final class UnexpectedServerError {
   /** Not retriable, because a retry would carry the fault to the next node. */
   public static final ErrorCode ERROR = ErrorCode.UNKNOWN_SERVER_ERROR;

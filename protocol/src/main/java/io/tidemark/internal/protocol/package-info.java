@@ -1,7 +1,11 @@
 /**
- * The types that all parts of Tidemark's own protocol share. The subpackages define the requests,
- * responses and metadata records as plain values, and {@code internal.wire} encodes messages for
- * the network. Kafka's protocol is in the module {@code kafka-protocol}. Start with {@code
- * Request}.
+ * Defines the types that all parts of Tidemark's own protocol share, such as {@code PartitionId}
+ * and {@code NodeIdentity}. Start with {@code Request}.
+ *
+ * <p>The subpackages {@code replica}, {@code controller} and {@code group} define the requests to
+ * each kind of receiver, and {@code metadata} defines the records of the controller's log. These
+ * are plain values without actor refs, so the same types serve real nodes and the simulator. {@code
+ * internal.wire} wraps them in actor messages and encodes them. Kafka's wire protocol is in the
+ * module {@code kafka-protocol}.
  */
 package io.tidemark.internal.protocol;

@@ -1,26 +1,32 @@
 package io.tidemark.internal.retry;
 
 /**
- * Callers that have just got replies often call again at once. A round that starts with the first
- * of these calls is nearly empty, and the others wait for it. So the next round waits for them. It
- * does so less and less often while they do not return.
+ * Decides how long {@link RoundPacer} delays the next batch of requests (a round) to let it fill,
+ * like a self-tuning {@code linger.ms}.
+ *
+ * <p>Callers that have just received replies often send again at once. If the next round started
+ * with the first of them, it would be nearly empty and the rest would have to wait for it. This
+ * class therefore waits up to 5 ms for as many requests as were just answered. If they repeatedly
+ * fail to arrive, it waits in exponentially fewer rounds.
  */
 final class AdaptiveLinger {
   /** The longest wait. Callers that are silent for this long are not expected any more. */
   static final long MAX_NANOS = 5_000_000;
 
-  /** With this many, one round of 256 waits. */
-  private static final int MAX_DOUBTS = 16;
+  /**
+   * Limits the penalty for useless waits. At this value, about one round in 256 still waits.
+   */
+  private static final int MAX_MISS_PENALTY = 16;
 
   private final int fewestCalls;
   private int answered;
   private long answeredAt;
 
   /** Calls that did not wait for the last replies. */
-  private int others;
+  private int independentCalls;
 
-  private long until = RetryState.NEVER;
-  private int doubts;
+  private long lingerUntil = RetryState.NEVER;
+  private int missPenalty;
   private int roundsToSkip;
 
   AdaptiveLinger(int fewestCalls) {
@@ -28,41 +34,41 @@ final class AdaptiveLinger {
   }
 
   void answered(int calls, int waiting, long now) {
-    others = answered == 0 ? waiting : others;
+    independentCalls = answered == 0 ? waiting : independentCalls;
     answered += calls;
     answeredAt = now;
   }
 
   /** Call it while calls wait, and no round is under way. */
   long dueAt(int waiting, long patienceNanos, long now) {
-    if (!expectsCalls() || waiting >= answered + others) {
+    if (!expectsCalls() || waiting >= answered + independentCalls) {
       return now;
     }
-    if (until == RetryState.NEVER) {
+    if (lingerUntil == RetryState.NEVER) {
       if (now - answeredAt > MAX_NANOS) {
         return now;
       }
-      until = now + Math.min(MAX_NANOS, patienceNanos);
+      lingerUntil = now + Math.min(MAX_NANOS, patienceNanos);
     }
-    return until;
+    return lingerUntil;
   }
 
   private boolean expectsCalls() {
-    return roundsToSkip == 0 && answered > 0 && answered + others >= fewestCalls;
+    return roundsToSkip == 0 && answered > 0 && answered + independentCalls >= fewestCalls;
   }
 
   void started(int calls, long now) {
-    boolean haveReturned = calls >= answered + others;
-    if (now >= until && !haveReturned) {
-      doubts = Math.min(MAX_DOUBTS, doubts + 2);
-      roundsToSkip = (1 << doubts / 2) - 2;
-    } else if (expectsCalls() && haveReturned && others == 0) {
+    boolean haveReturned = calls >= answered + independentCalls;
+    if (now >= lingerUntil && !haveReturned) {
+      missPenalty = Math.min(MAX_MISS_PENALTY, missPenalty + 2);
+      roundsToSkip = (1 << missPenalty / 2) - 2;
+    } else if (expectsCalls() && haveReturned && independentCalls == 0) {
       // Random arrivals reach the number too, but they also arrive during a round.
-      doubts = Math.max(0, doubts - 1);
+      missPenalty = Math.max(0, missPenalty - 1);
     } else {
       roundsToSkip = Math.max(0, roundsToSkip - 1);
     }
     answered = 0;
-    until = RetryState.NEVER;
+    lingerUntil = RetryState.NEVER;
   }
 }

@@ -6,9 +6,11 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * A bounded table of calls, oldest first. Each has one {@link RetryState} for all its attempts.
+ * Tracks a bounded number of unanswered requests, and tells its owner which of them are due for a
+ * retry or have timed out. All attempts of a request share one {@link RetryState}.
  *
- * <p>Invariant: a call ends exactly once, by {@link #remove} or at its own deadline.
+ * <p>Invariant: each request is completed exactly once, either by {@link #remove} or at its
+ * deadline.
  */
 public final class InFlightRequests<T> {
   /**

@@ -1,6 +1,10 @@
 package io.tidemark.internal.retry;
 
-/** The one counter of an actor. So an answer to an earlier role never fits a later request. */
+/**
+ * Generates the request IDs of one actor. All parts of the actor share one instance, so that a late
+ * response never matches a newer request, even after a replica has changed between follower and
+ * leader.
+ */
 public final class RequestIdGenerator {
   private long next;
 

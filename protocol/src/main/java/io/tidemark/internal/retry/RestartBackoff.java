@@ -3,7 +3,10 @@ package io.tidemark.internal.retry;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The pauses of an owner that restarts its child: from a second to a minute, and then no more. */
+/**
+ * Decides how long a parent actor waits before it restarts a failed child. The pause doubles from
+ * one second to one minute. If the child keeps failing after that, the parent is told to give up.
+ */
 public final class RestartBackoff {
   private static final long LAST_NANOS = Duration.ofMinutes(1).toNanos();
 

@@ -1,12 +1,13 @@
 package io.tidemark.internal.retry;
 
 /**
- * One question at a time: its ID, and when to send it again. A question is open from its first
- * {@link #send} until {@link #end}, also during a pause between attempts.
+ * Tracks the ID and the next retry time of one outstanding request. The request is open from the
+ * first {@link #send} until {@link #end}, after which the instance can be used for the next one.
  *
- * <p>Invariant: all attempts of a question have one ID, and no other question has it. So a receiver
- * that is slower than an attempt's time-out is still heard. The answer may be as old as the first
- * attempt: do not use this class where its age matters, as for a lease.
+ * <p>Invariant: all attempts of a request have the same ID, and no other request has it. A response
+ * therefore counts even if it arrives after a retry, so a slow receiver still makes progress.
+ * Because the response may be as old as the first attempt, do not use this class where its age
+ * matters, as for a lease.
  */
 public final class RetryState {
   public static final long NEVER = Long.MAX_VALUE;
@@ -33,7 +34,9 @@ public final class RetryState {
     dueAt = time;
   }
 
-  /** The question is answered, or has changed. Further answers to it do not count. */
+  /**
+   * Closes the request, because it is answered or obsolete. Later responses are ignored.
+   */
   public void end(long nextAt) {
     open = false;
     dueAt = nextAt;
@@ -51,7 +54,9 @@ public final class RetryState {
     return now >= dueAt;
   }
 
-  /** Returns whether an open question must be repeated. */
+  /**
+   * Returns whether an open request is due for a retry.
+   */
   public boolean isLate(long now) {
     return open && isDue(now);
   }

@@ -6,19 +6,22 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Decides when the next round starts: a request, an append or a check that serves all waiting calls
- * (M25). A round costs about the same whatever it carries. So rounds are few and full while
- * processors are the limit, and overlap while the network is. Times are in nanoseconds.
+ * Decides when to start the next round, that is, one network request, log append or leadership
+ * check that serves all waiting commands or queries together. Times are in nanoseconds.
  *
- * <p>Invariant: it decides only about time. No guarantee depends on it.
+ * <p>A round costs about the same however much it carries. When CPU time is the bottleneck, few and
+ * full rounds give the best throughput. When network latency is, rounds should overlap. This class
+ * tells the two cases apart by measuring round trips (M25).
+ *
+ * <p>It affects only timing, so no correctness guarantee depends on it.
  */
 public final class RoundPacer {
   private static final long MIN_GAP_NANOS = 500_000;
   private static final long BUSY_NANOS = 1_000_000_000;
 
-  private final RoundPacerSettings pacing;
-  private final RoundTripEstimator times = new RoundTripEstimator();
-  private final AdaptiveLinger gathering;
+  private final RoundPacerSettings settings;
+  private final RoundTripEstimator roundTrips = new RoundTripEstimator();
+  private final AdaptiveLinger linger;
 
   /** The starts of the rounds under way, oldest first. */
   private final Deque<Long> starts = new ArrayDeque<>();
@@ -26,9 +29,9 @@ public final class RoundPacer {
   private long dueAt = NEVER;
   private long busyUntil;
 
-  public RoundPacer(RoundPacerSettings pacing) {
-    this.pacing = pacing;
-    this.gathering = new AdaptiveLinger(pacing.fewestGathered());
+  public RoundPacer(RoundPacerSettings settings) {
+    this.settings = settings;
+    this.linger = new AdaptiveLinger(settings.fewestGathered());
   }
 
   /**
@@ -39,23 +42,23 @@ public final class RoundPacer {
    * @param hasFullSize whether their bytes fill a round
    */
   public boolean tryStart(int calls, boolean hasFullSize, long now) {
-    dueAt = dueAt(calls, hasFullSize || calls >= pacing.fullCalls(), now);
+    dueAt = dueAt(calls, hasFullSize || calls >= settings.fullCalls(), now);
     if (now < dueAt) {
       return false;
     }
     dueAt = NEVER;
-    gathering.started(calls, now);
+    linger.started(calls, now);
     starts.add(now);
     return true;
   }
 
   private long dueAt(int calls, boolean isFull, long now) {
     if (starts.isEmpty()) {
-      return isFull ? now : gathering.dueAt(calls, 2 * times.usual(), now);
+      return isFull ? now : linger.dueAt(calls, 2 * roundTrips.usual(), now);
     }
     // More than two rounds do not help a receiver that is busy, or has stopped answering.
-    boolean isBusy = now < busyUntil || now - starts.peek() > 2 * times.usual();
-    if (starts.size() >= Math.min(pacing.maxRounds(), isBusy ? 2 : Integer.MAX_VALUE)) {
+    boolean isBusy = now < busyUntil || now - starts.peek() > 2 * roundTrips.usual();
+    if (starts.size() >= Math.min(settings.maxRounds(), isBusy ? 2 : Integer.MAX_VALUE)) {
       return NEVER;
     }
     if ((isFull || now < busyUntil) && starts.size() == 1) {
@@ -69,18 +72,18 @@ public final class RoundPacer {
    * network differs in that it explains a good part of the usual time.
    */
   private boolean mayOverlap() {
-    return pacing.farNanos() == 0 || (isFar() && 3 * times.least() >= times.usual());
+    return settings.farNanos() == 0 || (isFar() && 3 * roundTrips.least() >= roundTrips.usual());
   }
 
   /** Spreads the rounds evenly. Time above the least is spent in queues, which two rounds fill. */
   private long gapNanos() {
-    long even = times.usual() / pacing.maxRounds();
-    return Math.max(Math.max(MIN_GAP_NANOS, even), (times.usual() - times.least()) / 2);
+    long even = roundTrips.usual() / settings.maxRounds();
+    return Math.max(Math.max(MIN_GAP_NANOS, even), (roundTrips.usual() - roundTrips.least()) / 2);
   }
 
   /** Returns whether the round trips so far were long enough for rounds to overlap. */
   public boolean isFar() {
-    return times.least() >= pacing.farNanos();
+    return roundTrips.least() >= settings.farNanos();
   }
 
   /**
@@ -91,8 +94,8 @@ public final class RoundPacer {
    */
   public void ended(long startedAt, int replies, int waiting, long now) {
     if (starts.remove(startedAt)) {
-      times.round(Math.max(0, now - startedAt), now);
-      gathering.answered(replies, waiting, now);
+      roundTrips.round(Math.max(0, now - startedAt), now);
+      linger.answered(replies, waiting, now);
     }
   }
 
@@ -112,7 +115,7 @@ public final class RoundPacer {
 
   /** A message without work has gone the way of a round, and has returned. */
   public void probed(long sentAt, long now) {
-    times.roundTrip(Math.max(0, now - sentAt), now);
+    roundTrips.roundTrip(Math.max(0, now - sentAt), now);
   }
 
   /** When a round that was refused is due; {@link RetryState#NEVER} if only an answer helps. */

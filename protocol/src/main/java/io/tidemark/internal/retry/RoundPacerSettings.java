@@ -1,7 +1,8 @@
 package io.tidemark.internal.retry;
 
 /**
- * The limits of a {@link RoundPacer}. Only simulations use others than the default.
+ * The limits with which a {@link RoundPacer} batches waiting requests into rounds. They are not
+ * configurable by users; simulations vary them.
  *
  * @param maxRounds how many rounds may be under way
  * @param fullCalls a round with this many calls waits for no more

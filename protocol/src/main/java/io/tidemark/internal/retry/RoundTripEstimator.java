@@ -1,6 +1,10 @@
 package io.tidemark.internal.retry;
 
-/** How long rounds take. The shortest recent one stands for the network, and the rest for work. */
+/**
+ * Estimates the typical and the minimum round-trip time of batched requests for {@link RoundPacer}.
+ * The recent minimum approximates the network latency, and any time above it is attributed to
+ * processing and queueing.
+ */
 final class RoundTripEstimator {
   /**
    * The shortest time counts for one to two periods. A period has both this time and this count.

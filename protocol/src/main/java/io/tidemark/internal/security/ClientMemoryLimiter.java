@@ -10,11 +10,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bounds the memory of all connections of a port for clients. Thread-safe.
+ * Limits the memory that all connections to one of a broker's client ports can use. This class is
+ * thread-safe.
  *
- * <p>The broker frees the memory of a request when it answers, so waiting helps: the port reads
- * nothing from a principal that has too many. Only a client frees incomplete requests and unread
- * answers. When they take too much, the principal that holds most loses a connection.
+ * <p>Requests in progress free their memory when the broker responds, so the port just stops
+ * reading from a principal that has too many. Partly received requests and unread responses are
+ * different, because a stalled client could hold them forever. When these exceed the limit, the
+ * principal that holds the most loses its largest connection.
  */
 public final class ClientMemoryLimiter {
   /** A connection. */

@@ -8,9 +8,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The quotas of a broker's clients, from {@code tidemark.security.quotas} and from changes at run
- * time. A user's own rate comes before the default; then a changed rate before a configured one.
- * Thread-safe.
+ * Keeps the {@link PrincipalQuota} of each client principal on a broker. This class is thread-safe.
+ *
+ * <p>Rates come from {@code tidemark.security.quotas} and from changes at run time. A rate for a
+ * specific user takes precedence over the default. At each of these two levels, a rate that was set
+ * at run time takes precedence over the configuration.
  */
 public final class ClientQuotas {
   /** Kafka's names of the quotas that can change at run time. */
@@ -24,21 +26,21 @@ public final class ClientQuotas {
   /** Further principals share one quota, so that the memory is bounded. */
   private static final int MAX_PRINCIPALS = 100_000;
 
-  private final PrincipalQuota.Rates usual;
+  private final PrincipalQuota.Rates defaultRates;
   private final Map<String, PrincipalQuota> quotas = new ConcurrentHashMap<>();
 
   /** By user and Kafka's name of the rate; the empty user is the default. */
   private final Map<String, Map<String, Long>> configured = new HashMap<>();
 
   private final Map<String, Long> requests = new HashMap<>();
-  private Map<String, Map<String, String>> changed = Map.of();
+  private Map<String, Map<String, String>> dynamicRates = Map.of();
 
   /**
    * @throws IllegalArgumentException with the path, the value and the allowed values
    */
   public ClientQuotas(Config config) {
-    this.usual = rates(new SettingsReader(config), PATH);
-    configured.put("", byteRatesOf(usual));
+    this.defaultRates = rates(new SettingsReader(config), PATH);
+    configured.put("", byteRatesOf(defaultRates));
     Config defaults = config.getConfig(PATH);
     String path = PATH + ".overrides";
     for (Config override : config.getConfigList(path)) {
@@ -90,8 +92,8 @@ public final class ClientQuotas {
    * @param rates all that were set at run time, by user and name; the empty user is the default
    */
   public synchronized void change(Map<String, Map<String, String>> rates) {
-    if (!rates.equals(changed)) {
-      changed = rates;
+    if (!rates.equals(dynamicRates)) {
+      dynamicRates = rates;
       long now = System.nanoTime();
       quotas.forEach((principal, quota) -> quota.change(ratesOf(userOf(principal)), now));
     }
@@ -101,11 +103,11 @@ public final class ClientQuotas {
     return new PrincipalQuota.Rates(
         rateOf(user, BYTES_IN),
         rateOf(user, BYTES_OUT),
-        requests.getOrDefault(user, usual.requests()));
+        requests.getOrDefault(user, defaultRates.requests()));
   }
 
   private long rateOf(String user, String name) {
-    String set = changed.getOrDefault(user, Map.of()).get(name);
+    String set = dynamicRates.getOrDefault(user, Map.of()).get(name);
     Long own = set != null ? Long.valueOf(set) : configured.getOrDefault(user, Map.of()).get(name);
     if (own != null) {
       return own;

@@ -13,10 +13,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Limits the connections of one port, in all and per address. Thread-safe.
+ * Limits the number of connections to one port, both in total and per IP address. This class is
+ * thread-safe.
  *
- * <p>At a limit, a new connection replaces one that has not authenticated yet: the oldest of the
- * address that has most of them. So idle strangers lock nobody out.
+ * <p>If new connections were simply refused at the limit, an attacker could lock everybody out with
+ * idle sockets. Instead, a new connection replaces the oldest unauthenticated connection of the
+ * address that has the most of them. Authenticated connections are never replaced.
  *
  * @param <C> a connection
  */

@@ -3,9 +3,10 @@ package io.tidemark.internal.security;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What one principal may use of a broker each second, on all its connections together. Use is
- * counted afterwards, and a port reads no further request until the excess is paid off.
- * Thread-safe; all times are those of {@link System#nanoTime}.
+ * Throttles the requests and bytes per second of one principal, across all its connections to a
+ * broker. Usage is counted after the fact, and the port then stops reading requests until the
+ * average is back within the quota. This class is thread-safe, and its times come from {@link
+ * System#nanoTime}.
  */
 public final class PrincipalQuota {
 

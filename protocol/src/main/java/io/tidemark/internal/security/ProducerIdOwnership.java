@@ -11,8 +11,11 @@ import io.tidemark.internal.record.ProducerIds;
 import io.tidemark.internal.record.RecordBatch;
 
 /**
- * A client gets only producer IDs with its principal's number, and writes only with such IDs. With
- * another's ID, it could make that producer's next batch count as a duplicate.
+ * Prevents a client from writing with another principal's producer ID. Such a write could use up a
+ * sequence number, so that the real producer's next batch would be dropped as a duplicate.
+ *
+ * <p>Each producer ID therefore contains a hash of the principal to which it was issued, and the
+ * broker compares that hash on every write.
  */
 public final class ProducerIdOwnership {
   private ProducerIdOwnership() {}

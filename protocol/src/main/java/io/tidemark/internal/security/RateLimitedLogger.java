@@ -3,7 +3,10 @@ package io.tidemark.internal.security;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 
-/** Logs at most one warning a minute, so that a stranger cannot fill the disk. Thread-safe. */
+/**
+ * Logs at most one warning a minute, so that a remote peer cannot fill the disk by provoking
+ * errors. This class is thread-safe.
+ */
 public final class RateLimitedLogger {
   private static final long PAUSE_NANOS = 60_000_000_000L;
   private static final int MAX_LENGTH = 500;

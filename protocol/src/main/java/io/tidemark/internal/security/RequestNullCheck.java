@@ -6,7 +6,11 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.Map;
 
-/** Finds the nulls in a request, so that no code behind the gate must expect one. */
+/**
+ * Finds null fields in a deserialized request, except those marked {@link MayBeNull}. {@link
+ * RequestGate} rejects such a request, so that it cannot cause a {@code NullPointerException} in
+ * the controller or a coordinator.
+ */
 public final class RequestNullCheck {
   private static final ClassValue<RecordComponent[]> COMPONENTS =
       new ClassValue<>() {

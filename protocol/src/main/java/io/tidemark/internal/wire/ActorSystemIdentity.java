@@ -8,8 +8,9 @@ import io.tidemark.internal.protocol.NodeIdentity;
 import java.util.Optional;
 
 /**
- * The identity that an actor system presents to nodes, and its check of theirs. A system without a
- * node is a client.
+ * The Akka extension that tells serializers and handshakes which cluster this actor system belongs
+ * to, so that they can reject peers from other clusters. It uses the check of the Tidemark node
+ * that runs in the system, or a {@link ClientClusterCheck} if there is no node.
  */
 public final class ActorSystemIdentity implements Extension, IdentityCheck {
   private static final class Id extends ExtensionId<ActorSystemIdentity> {
@@ -56,7 +57,7 @@ public final class ActorSystemIdentity implements Extension, IdentityCheck {
     if (node != null) {
       return node.check(peer);
     }
-    // A new node only says that it is not ready.
+    // A node without a cluster ID is harmless, because it can only respond that it is not ready.
     return peer.cluster() == null ? Optional.empty() : client.check(peer);
   }
 }

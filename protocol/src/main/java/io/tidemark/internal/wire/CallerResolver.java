@@ -4,7 +4,10 @@ import akka.actor.Address;
 import akka.actor.typed.ActorRef;
 import io.tidemark.internal.security.Caller;
 
-/** Identifies the sender of a message from another actor. */
+/**
+ * Derives the {@link Caller} of a request, for authorization and the audit log, from its reply
+ * address. A local actor counts as the application, and a remote actor as another node.
+ */
 public final class CallerResolver {
   private CallerResolver() {}
 

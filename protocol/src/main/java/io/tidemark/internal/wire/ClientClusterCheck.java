@@ -7,15 +7,20 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * The cluster of a client: the first one that it meets. Later, it changes only to a successor,
- * which a forced recovery or a restore has made of that cluster.
+ * Binds a client to the first cluster that it connects to, so that a reused or mistyped address
+ * cannot send its requests to a different cluster.
+ *
+ * <p>The client switches only to a successor, that is, a cluster that was created from the known
+ * one by a restore or by a forced recovery of the controller quorum.
  */
 public final class ClientClusterCheck {
   private NodeIdentity known = NodeIdentity.UNKNOWN;
 
   /**
-   * @param isGone whether no other node answers for the known cluster. Until then, a successor may
-   *     be a rehearsal
+   * Returns the check for a connection to one node.
+   *
+   * @param isGone whether no other node of the known cluster responds. While one does, a successor
+   * is refused, because it may be only a restore drill
    */
   public IdentityCheck checking(BooleanSupplier isGone) {
     return new IdentityCheck() {

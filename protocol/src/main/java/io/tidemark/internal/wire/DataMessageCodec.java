@@ -12,9 +12,13 @@ import io.tidemark.internal.wire.ReplicaMessage.Reply;
 import java.nio.ByteBuffer;
 
 /**
- * Encodes the messages of the data path. The head contains a version, the request ID, the sender's
- * ref in a request, the {@link ExtensibleFields}, and the length of the tail if the type can have
- * one. The tail contains record batches without changes.
+ * Encodes requests to replicas and their responses, both for Tidemark's TCP connections and for
+ * Akka's remoting.
+ *
+ * <p>A message has two parts, so that record batches can be sent without being copied. The head
+ * contains a version, the request ID, the reply address of a request, the {@link ExtensibleFields}
+ * and the length of the tail, if the type has one. The tail contains the unchanged batches or other
+ * payload.
  */
 public final class DataMessageCodec {
   private static final byte VERSION = 1;

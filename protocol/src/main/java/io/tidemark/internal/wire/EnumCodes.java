@@ -4,7 +4,10 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 
-/** The codes of enums on the data path. A code never changes after a release. */
+/**
+ * Maps the enums in replica requests to their bytes on the wire. The codes are explicit, so that
+ * reordering an enum cannot change the protocol. A code must never change after a release.
+ */
 final class EnumCodes {
   private EnumCodes() {}
 

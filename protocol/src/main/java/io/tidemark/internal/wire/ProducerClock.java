@@ -6,8 +6,9 @@ import akka.actor.typed.ExtensionId;
 import java.util.function.LongSupplier;
 
 /**
- * The time that an actor system's producers give to records. A node uses the cluster's time,
- * because leaders refuse the timestamps of a wrong clock. A client has only its own clock.
+ * The Akka extension that supplies producers with record timestamps. On a node, it follows the time
+ * that the cluster has agreed on, because leaders would reject timestamps from a badly wrong local
+ * clock. In a standalone client, it uses the system clock.
  */
 public final class ProducerClock implements Extension {
   private static final ExtensionId<ProducerClock> ID =

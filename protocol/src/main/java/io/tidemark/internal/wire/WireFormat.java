@@ -38,9 +38,11 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The fields of requests and responses on the data path, in order, big-endian. Add new fields at
- * the end of a message, see {@link io.tidemark.internal.record.encoding.ExtensibleFields}. Record
- * batches are not fields: they follow unchanged.
+ * Writes and reads the fields of each replica request and response, in a fixed order and
+ * big-endian. Record batches are not fields; {@link DataMessageCodec} appends them unchanged.
+ *
+ * <p>Add new fields only at the end of a message, where older releases skip them (see {@link
+ * io.tidemark.internal.record.encoding.ExtensibleFields}).
  */
 final class WireFormat {
   static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();

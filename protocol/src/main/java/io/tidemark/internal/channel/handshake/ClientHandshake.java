@@ -12,8 +12,11 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * The greeting of the side that connects. It sends no request until the listener has proved who it
- * is.
+ * Performs the handshake for the side that opens a connection, which may be a client or a node.
+ *
+ * <p>It agrees on a protocol version, authenticates with TLS or a shared secret if either is
+ * configured, and checks that the peer belongs to the expected cluster. The connection is handed
+ * over for requests only after all of these have succeeded.
  */
 public final class ClientHandshake implements FramedConnection.Handler {
   private final FramedConnection connection;

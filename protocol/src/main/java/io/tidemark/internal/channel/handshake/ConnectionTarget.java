@@ -3,7 +3,8 @@ package io.tidemark.internal.channel.handshake;
 import java.net.InetSocketAddress;
 
 /**
- * Whom to call.
+ * The destination of an outgoing connection. The handshake checks the kind of port and the node,
+ * because another node may have taken over the socket address.
  *
  * @param node the address of the expected actor system; empty for any
  */

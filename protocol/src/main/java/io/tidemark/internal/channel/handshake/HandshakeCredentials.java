@@ -5,7 +5,8 @@ import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.security.SecuritySettings;
 
 /**
- * What an actor system needs to greet others.
+ * The credentials, protocol versions and cluster identity that an actor system presents in the
+ * handshake of each of Tidemark's TCP connections.
  *
  * @param self its address
  * @param certificates null without TLS

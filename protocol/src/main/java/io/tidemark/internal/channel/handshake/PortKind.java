@@ -8,7 +8,9 @@ import java.util.Locale;
 public enum PortKind {
   /** For records between nodes. */
   DATA,
-  /** Open while the process lives; for nodes. */
+  /**
+   * Other nodes keep an idle connection to this port, to notice a crash of the process at once.
+   */
   LIVENESS,
   /** For Tidemark's clients outside of the cluster. */
   CLIENT;

@@ -12,8 +12,9 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Proves a shared secret without sending it. A proof covers random bytes of both sides, the names
- * in the greeting, and its own direction. So it is useless on any other connection.
+ * The HMAC with which each side of a handshake proves that it knows the shared secret, without
+ * sending the secret. It covers random bytes from both sides, the names in the first frame and the
+ * direction of the proof, so an eavesdropper cannot replay it.
  */
 record SharedSecretProof(String secret, FrameFormat.Hello hello, String challenge) {
   private static final String ALGORITHM = "HmacSHA256";

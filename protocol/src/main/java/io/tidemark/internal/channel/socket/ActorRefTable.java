@@ -14,10 +14,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * The actor refs that one connection uses, by number. Each side counts the refs that it has sent,
- * and sends each one in full only once.
+ * Replaces actor refs with small numbers on one connection between nodes, which saves sending and
+ * resolving a full actor path for every message. Each side sends a path once, and both sides number
+ * the paths in the order in which they were sent.
  *
- * <p>Invariant: a ref is sent before any message that uses its number.
+ * <p>Invariant: a path is sent before any message that uses its number.
  */
 public final class ActorRefTable implements DataMessageCodec.Refs {
   /**
@@ -29,7 +30,7 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
   private static final int MAX_PATH_BYTES = 1 << 10;
 
   private final ActorRefResolver resolver;
-  private final List<Address> ends;
+  private final List<Address> endpoints;
   private final Consumer<FrameFormat.Frame> send;
   private final Map<ActorRef<?>, Integer> sentRefs = new ConcurrentHashMap<>();
   private final AtomicInteger next = new AtomicInteger();
@@ -40,8 +41,8 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
    * @param send sends a frame after all earlier ones; any thread calls it
    */
   public ActorRefTable(
-      ActorRefResolver resolver, List<Address> ends, Consumer<FrameFormat.Frame> send) {
-    this.ends = ends;
+      ActorRefResolver resolver, List<Address> endpoints, Consumer<FrameFormat.Frame> send) {
+    this.endpoints = endpoints;
     this.resolver = resolver;
     this.send = send;
   }
@@ -53,10 +54,10 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
   @Override
   public void put(ByteBuffer out, ActorRef<?> ref) {
     Integer number = sentRefs.get(ref);
-    out.putInt(number != null ? number : tell(ref));
+    out.putInt(number != null ? number : announce(ref));
   }
 
-  private synchronized int tell(ActorRef<?> ref) {
+  private synchronized int announce(ActorRef<?> ref) {
     return sentRefs.computeIfAbsent(
         ref,
         it -> {
@@ -67,6 +68,8 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
 
   /** Only the reading thread calls this. */
   public void received(ByteBuffer body) {
+    // Bound the memory that a peer can use. The margin is for refs that its threads send before
+    // they notice that the table is full.
     if (received.size() > MAX + 1_000) {
       throw new IllegalArgumentException("the other side uses more than " + MAX + " refs");
     }
@@ -74,7 +77,7 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
       throw new IllegalArgumentException("a ref has " + body.remaining() + " bytes");
     }
     String path = FrameFormat.ref(body);
-    if (!path.startsWith(ends.get(0) + "/") && !path.startsWith(ends.get(1) + "/")) {
+    if (!path.startsWith(endpoints.get(0) + "/") && !path.startsWith(endpoints.get(1) + "/")) {
       throw new IllegalArgumentException("the ref " + path + " is of a third node");
     }
     received.add(resolver.resolveActorRef(path));

@@ -7,8 +7,11 @@ import java.util.Deque;
 import java.util.Iterator;
 
 /**
- * Arrays for large frames. Most receivers never return theirs, so an array is at most an eighth
- * larger than its frame. Thread-safe.
+ * Reuses the byte arrays into which large network frames are read, to reduce garbage collection.
+ * This class is thread-safe.
+ *
+ * <p>Returning an array is optional, and most receivers keep theirs. To waste little memory in that
+ * case, an array is at most an eighth larger than the requested size.
  */
 public final class FrameBufferPool implements ByteArrayPool {
   /** Allocating smaller arrays costs less than keeping them. */

@@ -14,8 +14,11 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The frames on a connection: a length of 4 bytes for the rest of the frame, one byte for its type,
- * and the content. Big-endian. Messages use their own letters as types.
+ * Defines the frames on Tidemark's TCP connections, and encodes those of the handshake.
+ *
+ * <p>A frame consists of a big-endian 4-byte length, a type byte and the content. The constants
+ * here are the types for managing the connection. {@code WireCodec} and {@code ClientMessageCodec}
+ * define the types of requests and responses.
  */
 public final class FrameFormat {
   /**

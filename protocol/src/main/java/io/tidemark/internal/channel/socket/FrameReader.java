@@ -7,9 +7,11 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
 /**
- * Splits the data from one socket into frames. Each frame has its own buffer, which its messages
- * share. That buffer grows with the bytes that the connection has received, not with the length
- * that a frame declares. An idle connection has no buffer.
+ * Splits the bytes from one socket into length-prefixed frames.
+ *
+ * <p>Each frame gets its own buffer, so that decoded messages can refer to it without copying. The
+ * buffer's size is limited by the bytes that have actually arrived, so a peer cannot exhaust the
+ * heap just by declaring large frames. An idle connection holds no buffer.
  */
 final class FrameReader {
   static final int BUFFER_BYTES = 256 << 10;

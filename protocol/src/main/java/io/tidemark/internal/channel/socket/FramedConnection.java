@@ -19,9 +19,12 @@ import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 
 /**
- * One socket that carries frames in both directions. It begins with a greeting, within narrow
- * limits, and then gets the handler of its port. Any thread can send or close; the thread of its
- * loop does everything else.
+ * A non-blocking TCP connection that carries length-prefixed frames in both directions, optionally
+ * over TLS. It sends pings, and closes if the peer falls silent.
+ *
+ * <p>A connection starts with a handshake, during which the frame size and the time are tightly
+ * limited because the peer is not yet authenticated. {@link #open} then installs the handler for
+ * normal traffic. Any thread may send or close, while reading happens on a {@link SelectorLoop}.
  */
 public final class FramedConnection implements SelectorLoop.Selectable {
   /** A connection is closed when the other side has sent nothing for this long, not even a ping. */
@@ -63,8 +66,8 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   private final SocketChannel socket;
   private final TlsSession tls;
   private final Consumer<String> faults;
-  private final SocketWriteQueue outbox;
-  private final FrameReader inbox;
+  private final SocketWriteQueue writeQueue;
+  private final FrameReader frameReader;
   private final CompletableFuture<String> closed = new CompletableFuture<>();
   private volatile Handler handler;
   private volatile SelectorLoop loop;
@@ -91,17 +94,17 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     this.socket = socket;
     this.tls = tls;
     this.faults = faults;
-    this.outbox = new SocketWriteQueue(socket, tls);
-    this.inbox =
+    this.writeQueue = new SocketWriteQueue(socket, tls);
+    this.frameReader =
         new FrameReader(
             tls == null ? socket::read : plain -> tls.read(socket::read, plain),
             ConnectionLimits.GREETING_BYTES);
   }
 
   /** Must be called first. */
-  public void join(SelectorLoop greeter) {
+  public void join(SelectorLoop handshakeLoop) {
     try {
-      moveTo(greeter);
+      moveTo(handshakeLoop);
     } catch (IOException | CancelledKeyException e) {
       failed(e);
     }
@@ -120,7 +123,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     try {
       socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
       socket.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
-      interest(target == null ? SelectionKey.OP_READ : SelectionKey.OP_CONNECT, 0);
+      changeInterest(target == null ? SelectionKey.OP_READ : SelectionKey.OP_CONNECT, 0);
       if (target != null && socket.connect(target)) {
         connected();
       }
@@ -131,18 +134,22 @@ public final class FramedConnection implements SelectorLoop.Selectable {
 
   /** To be called before {@link #open}. */
   public void readInto(FrameBufferPool frames) {
-    inbox.takeArraysFrom(frames::take);
+    frameReader.takeArraysFrom(frames::take);
   }
 
-  /** Ends the greeting. The connection moves to the other loop after the current read. */
+  /**
+   * Ends the handshake. The connection moves to the given loop after the current read.
+   */
   public void open(SelectorLoop serving, Handler next, int maxFrameBytes) {
     cancelDeadline.run();
-    inbox.allow(maxFrameBytes);
+    frameReader.allow(maxFrameBytes);
     handler = next;
     servingLoop = serving;
   }
 
-  /** Ends the greeting of a connection that only shows that the other side lives. */
+  /**
+   * Ends the handshake of a connection that is used only to detect a crash of the peer.
+   */
   public void keepIdle() {
     open(
         loop,
@@ -160,10 +167,10 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     }
     loop = other;
     key = other.register(socket, this);
-    interest(interests, 0);
+    changeInterest(interests, 0);
   }
 
-  private synchronized void interest(int added, int removed) {
+  private synchronized void changeInterest(int added, int removed) {
     try {
       key.interestOps(key.interestOps() & ~removed | added);
       loop.wakeUp();
@@ -178,13 +185,13 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     if (closed.isDone()) {
       return;
     }
-    if (!outbox.add(frame)) {
+    if (!writeQueue.add(frame)) {
       faults.accept("the other side does not read its data, so messages to it are dropped");
       return;
     }
     try {
-      if (!outbox.flush()) {
-        interest(SelectionKey.OP_WRITE, 0);
+      if (!writeQueue.flush()) {
+        changeInterest(SelectionKey.OP_WRITE, 0);
       }
     } catch (IOException e) {
       failed(e);
@@ -193,7 +200,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
 
   /** Adds a small frame that must not be dropped. It is written with the next one. */
   public void sendWithNext(Frame frame) {
-    outbox.addAnyway(frame);
+    writeQueue.addAnyway(frame);
   }
 
   @Override
@@ -203,10 +210,11 @@ public final class FramedConnection implements SelectorLoop.Selectable {
         connected();
       }
       if (selected.isWritable()) {
-        // Before another thread may write, because that thread may need this interest again.
-        interest(0, SelectionKey.OP_WRITE);
-        if (!outbox.resume()) {
-          interest(SelectionKey.OP_WRITE, 0);
+        // Clear the interest before resuming. Afterwards another thread may write and set it again,
+        // and clearing it then would stall the connection.
+        changeInterest(0, SelectionKey.OP_WRITE);
+        if (!writeQueue.resume()) {
+          changeInterest(SelectionKey.OP_WRITE, 0);
         }
       }
       if (selected.isReadable()) {
@@ -219,7 +227,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
 
   private void connected() throws IOException {
     connected = true;
-    interest(SelectionKey.OP_READ, SelectionKey.OP_CONNECT);
+    changeInterest(SelectionKey.OP_READ, SelectionKey.OP_CONNECT);
     if (tls != null) {
       tls.begin();
     }
@@ -232,15 +240,15 @@ public final class FramedConnection implements SelectorLoop.Selectable {
       long wait = Math.min(handler.waitNanos(now), SILENCE_NANOS);
       lastReceivedAt = now + wait;
       if (wait > 0) {
-        interest(0, SelectionKey.OP_READ);
-        loop.schedule(wait, () -> interest(SelectionKey.OP_READ, 0));
+        changeInterest(0, SelectionKey.OP_READ);
+        loop.schedule(wait, () -> changeInterest(SelectionKey.OP_READ, 0));
         break;
       }
       if (handler instanceof Unframed unframed) {
-        unframed.received(inbox.readBytes(tls == null ? UNFRAMED_BYTES : FrameReader.BUFFER_BYTES));
+        unframed.received(frameReader.readBytes(tls == null ? UNFRAMED_BYTES : FrameReader.BUFFER_BYTES));
         more = false;
       } else {
-        more = inbox.read(this::receive);
+        more = frameReader.read(this::receive);
       }
       progressed();
     }
@@ -303,7 +311,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
 
   @Override
   public void close(String reason) {
-    outbox.discard();
+    writeQueue.discard();
     SelectorLoop.closeQuietly(socket);
     if (closed.complete(reason) && loop != null) {
       loop.wakeUp();
@@ -315,7 +323,9 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     return closed;
   }
 
-  /** Returns whether the called machine accepted the socket, whatever became of the greeting. */
+  /**
+   * Returns whether the TCP connection was established, even if the handshake failed afterwards.
+   */
   public boolean wasConnected() {
     return connected;
   }
@@ -327,7 +337,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
 
   /** The memory of incomplete and unsent frames. */
   public long bufferedBytes() {
-    return closed.isDone() ? 0 : inbox.bufferedBytes() + outbox.bufferedBytes();
+    return closed.isDone() ? 0 : frameReader.bufferedBytes() + writeQueue.bufferedBytes();
   }
 
   /** Notes who the other side is. Closes the connection, and returns false, if it is rejected. */

@@ -14,11 +14,16 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.LoggerFactory;
 
-/** One open port. It limits its connections, and passes on only those that have authenticated. */
+/**
+ * Accepts TCP connections on one port, enforces the {@link ConnectionLimits}, and starts each
+ * connection's handshake. The port's owner receives only connections that have completed it.
+ */
 public final class PortListener implements SelectorLoop.Selectable {
   private static final int BACKLOG = 1_024;
 
-  /** After a failure, which often lasts: no file handles are left. */
+  /**
+   * The pause after a failed accept. It prevents a busy loop when file descriptors have run out.
+   */
   private static final long PAUSE_NANOS = 100_000_000;
 
   /**

@@ -3,8 +3,9 @@ package io.tidemark.internal.channel.socket;
 import io.tidemark.internal.version.BuildVersion;
 
 /**
- * The versions of the protocol that one side speaks. A version has the messages of that feature
- * level.
+ * The range of protocol versions that one side of a connection supports. The handshake picks the
+ * highest common one, so that different releases can communicate during a rolling upgrade. The
+ * numbers are those of the cluster's feature levels, which enable new message and storage formats.
  */
 public record ProtocolVersions(int lowest, int highest) {
   public static final ProtocolVersions CURRENT =

@@ -16,8 +16,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.LoggerFactory;
 
 /**
- * A thread that waits for sockets and reads from them. It can also run the actors that receive the
- * messages, as long as they are fast, see {@link Trampoline}.
+ * A thread that serves many non-blocking sockets with one NIO selector, and runs their timers. To
+ * save a thread switch, it can also run the actors that receive the messages, as long as they
+ * finish quickly (see {@link Trampoline}).
  */
 public final class SelectorLoop implements AutoCloseable {
   private static final long TICK_NANOS = 1_000_000_000;

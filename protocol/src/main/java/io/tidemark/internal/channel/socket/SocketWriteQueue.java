@@ -12,11 +12,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The data that waits to be written to one socket. A sender writes it directly if no other thread
- * is writing, as long as the socket accepts data. So no other thread must be woken. The selector's
- * thread writes the rest.
+ * Queues the outgoing frames of one non-blocking socket, up to a memory limit.
  *
- * <p>Invariant: only the thread with the turn uses the socket.
+ * <p>To avoid waking another thread, the sending thread writes to the socket itself if no other
+ * thread is writing. When the socket is full, the selector thread takes over and writes the rest.
+ *
+ * <p>Invariant: only one thread writes at a time, namely the one that holds the {@code turn} flag.
  */
 public final class SocketWriteQueue {
   /**

@@ -12,8 +12,9 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
 
 /**
- * Encrypts and decrypts the bytes of one connection. Reading drives the handshake, and later
- * changes of keys. The messages that they produce go out with the next {@link #encrypt}.
+ * Encrypts and decrypts the bytes of one non-blocking connection with an {@code SSLEngine}. Reading
+ * drives the TLS handshake and later key updates. Any TLS messages that these produce are sent with
+ * the result of the next {@link #encrypt}.
  */
 public final class TlsSession {
   /** A handshake carries certificates, so it cannot keep to the limit of a greeting. */

@@ -5,8 +5,9 @@ import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
 import java.nio.ByteBuffer;
 
 /**
- * Checks that CBOR (RFC 8949) has no tags. Tidemark writes none. With them, three bytes can stand
- * for a long text, and a huge number takes more than linear time.
+ * Rejects CBOR input that contains tags (RFC 8949), before Jackson parses it. Tidemark never writes
+ * tags, but an attacker could use them to exhaust memory or CPU time: a three-byte reference can
+ * expand to a long string, and parsing a huge number takes more than linear time.
  */
 public final class CborTagCheck {
   private static final int BYTES = 2;

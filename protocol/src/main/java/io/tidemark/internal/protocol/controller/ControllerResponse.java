@@ -14,7 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** Answers of the active controller. They are sent after the facts in them are committed. */
+/**
+ * The active controller's responses to a {@link ControllerRequest}. A response is sent only after
+ * the metadata that it reflects is committed, so a controller failover cannot undo a reported
+ * change.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
   @JsonSubTypes.Type(value = ControllerResponse.Failed.class, name = "failed"),

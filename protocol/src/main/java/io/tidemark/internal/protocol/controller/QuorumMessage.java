@@ -3,7 +3,10 @@ package io.tidemark.internal.protocol.controller;
 import io.tidemark.common.ErrorCode;
 import java.util.UUID;
 
-/** Messages between quorum members, in addition to fetches (KIP-595, KIP-853, KIP-996). */
+/**
+ * The messages with which members of the controller quorum discover each other and elect a leader
+ * (KIP-595, KIP-853, KIP-996). The metadata log itself is replicated with ordinary fetch requests.
+ */
 public sealed interface QuorumMessage {
 
   /**
@@ -83,7 +86,8 @@ public sealed interface QuorumMessage {
       implements QuorumMessage {}
 
   /**
-   * The least that a member must have to take part in the sender's quorum.
+   * What the sender knows about the receiver's past. It lets a quorum member detect that its data
+   * directory is out of date, for example because it was restored from an old disk image.
    *
    * @param generation the sender's; each forced recovery of the quorum begins a higher one
    * @param directoryId the directory to which the offset applies; null for none

@@ -3,8 +3,11 @@ package io.tidemark.internal.protocol.group;
 import java.util.UUID;
 
 /**
- * IDs for members of Kafka's classic protocol. The ID of a static member (KIP-345) ends with its
- * instance ID, so each of its requests shows which member it has replaced, or has replaced it.
+ * Creates and parses the member IDs of Kafka's classic consumer group protocol.
+ *
+ * <p>A static member (KIP-345) gets a new member ID when it restarts, but keeps its {@code
+ * group.instance.id}. The member ID ends with that instance ID, so the coordinator can tell from
+ * any request that two IDs belong to the same instance, and fence the older one.
  */
 public final class ClassicMemberIds {
   /** The longest ID without an instance ID. It also limits the IDs of native members. */

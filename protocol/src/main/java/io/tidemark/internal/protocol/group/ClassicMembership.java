@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A member of Kafka's classic protocol, as it has joined.
+ * What a member of Kafka's classic group protocol declared about itself in its JoinGroup request.
  *
  * @param id see {@link ClassicMemberIds}
  * @param rebalanceTimeoutMs how long the others wait for it in a rebalance

@@ -7,8 +7,8 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * A consumer of KIP-848, as it describes itself. In a heartbeat, the last four components are null
- * or −1 when they have not changed.
+ * The subscription and settings that a Kafka consumer declares under the group protocol of KIP-848.
+ * In a heartbeat, the last four components are null or −1 if they have not changed.
  *
  * @param instanceId empty unless it is static (KIP-345)
  * @param rebalanceTimeoutMs how long it may take to revoke partitions

@@ -13,8 +13,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Reads and writes the subscriptions and assignments of Kafka's classic consumers. The reader
- * allocates nothing in advance, so its cost follows the bytes, and not the counts that they claim.
+ * Reads and writes the subscriptions and assignments that Kafka's classic consumers embed in
+ * JoinGroup and SyncGroup requests. Decoding never allocates memory based on a declared count, so a
+ * small malicious request cannot exhaust the heap.
  */
 public final class ConsumerProtocol {
   /** The protocol type of groups whose members use these formats. */

@@ -6,7 +6,10 @@ import io.tidemark.internal.protocol.EncodedStringSize;
 import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
 import io.tidemark.internal.protocol.group.GroupRequest.Heartbeat;
 
-/** Finds the partition for a group's requests, and validates requests. */
+/**
+ * Validates consumer group requests, and maps each group to the partition of {@code
+ * __consumer_offsets} whose leader is the group's coordinator.
+ */
 public final class GroupRequestRules {
   /** The groups of outboxes begin with it. Their offsets never expire. */
   public static final String OUTBOX_PREFIX = "tidemark-outbox-";

@@ -11,7 +11,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 
-/** Answers of a group coordinator. They are sent after the facts in them are committed. */
+/**
+ * A group coordinator's responses to a {@link GroupRequest}. A response is sent only after the
+ * state that it reflects is committed, so a failover cannot undo a reported change.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
   @JsonSubTypes.Type(value = GroupResponse.Failed.class, name = "failed"),

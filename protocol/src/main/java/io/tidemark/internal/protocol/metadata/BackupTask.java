@@ -5,7 +5,9 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Work on backups that takes longer than one request.
+ * Describes an operation that an operator asks the controller to perform on backups: take, list,
+ * verify or restore them, or cancel a restore. These can outlast a request timeout, so the client
+ * repeats its request until the task is done.
  *
  * @param url the store; empty for the cluster's own
  * @param clusterId whose backup to restore; null when the store leaves no choice

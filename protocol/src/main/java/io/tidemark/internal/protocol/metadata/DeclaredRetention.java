@@ -1,7 +1,9 @@
 package io.tidemark.internal.protocol.metadata;
 
 /**
- * How long a release of the application wants a type's data to be kept, at least.
+ * The minimum times for which the application's code wants the events and idempotency keys of one
+ * state machine type to be kept. Nodes may declare different times during a rolling deployment, so
+ * {@link StateMachineHosts} combines them.
  *
  * @param version the type's version in that release
  */

@@ -178,13 +178,17 @@ public sealed interface MetadataRecord {
   /** The new state of the continuous backup. */
   record BackupsChanged(BackupStatus status) implements MetadataRecord {}
 
-  /** The cluster's new right to its folder in the store. */
+  /**
+   * Updates the cluster's right to write to its folder in the backup store.
+   */
   record StoreWriterChanged(StoreOwnership writer) implements MetadataRecord {}
 
   /** The new state of the restore. In the phase NONE, no topic counts as restored any more. */
   record RestoreChanged(RestoreState restore) implements MetadataRecord {}
 
-  /** A node of a new cluster has started with this order, which may be none. */
+  /**
+   * Records the {@code tidemark.restore} settings with which a node of a new cluster has started.
+   */
   record RestoreOrdered(int brokerId, RestoreOrder order) implements MetadataRecord {}
 
   record OriginChanged(RestoreOrigin origin) implements MetadataRecord {}

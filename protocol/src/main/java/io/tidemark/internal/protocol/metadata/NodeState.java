@@ -1,7 +1,9 @@
 package io.tidemark.internal.protocol.metadata;
 
 /**
- * The part of a node's state that outlasts its restarts.
+ * What the controller remembers about a node in order to place replicas and quorum voters, such as
+ * whether the node is being drained or its disk is full. Unlike a broker's registration, this state
+ * survives restarts of the node.
  *
  * @param lost whether the node has been down for so long that other nodes take its replicas and its
  *     vote

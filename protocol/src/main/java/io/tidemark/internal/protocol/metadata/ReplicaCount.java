@@ -1,7 +1,9 @@
 package io.tidemark.internal.protocol.metadata;
 
 /**
- * How many replicas a topic's partitions are meant to have, unless an operator has pinned them.
+ * The initial and the target replication factor of a topic. They let a topic that was created on a
+ * small cluster gain replicas as nodes join. They do not apply to pinned partitions, whose replicas
+ * an operator has chosen.
  *
  * @param initial their number at the topic's creation; a drain never leaves fewer
  * @param wanted the controller adds replicas up to this number, when there are nodes for them

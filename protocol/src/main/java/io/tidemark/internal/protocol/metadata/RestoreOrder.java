@@ -4,10 +4,14 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * A node's settings below {@code tidemark.restore}.
+ * A node's {@code tidemark.restore} settings, which tell a new cluster which backup to restore.
+ * Each node sends them when it registers, so that the controller can check that all nodes agree.
  *
- * @param clusterId {@link #NO_CLUSTER} when the store leaves no choice
+ * @param clusterId whose backup to restore; {@link #NO_CLUSTER} if the store leaves no choice
+ *
  * @param timeMs in ms since the epoch; {@link Long#MAX_VALUE} for the latest backup
+ *
+ * @param rehearsal whether this is a restore drill, in which timers, jobs and outboxes are paused
  */
 public record RestoreOrder(String url, UUID clusterId, long timeMs, boolean rehearsal) {
   public static final UUID NO_CLUSTER = new UUID(0, 0);

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Where a restored cluster comes from. Its backups have it, too, for the next restore.
+ * Records which cluster's backup this cluster was restored from. A restored cluster has a new ID,
+ * so one object store can hold the backups of several related clusters. This record is included in
+ * backups, so that the next restore can tell which cluster succeeded which.
  *
  * @param root the first of its ancestors
  * @param parent the cluster whose backup was restored

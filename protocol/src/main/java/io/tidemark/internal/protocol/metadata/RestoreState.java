@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The running or last restore of a cluster. It is in the metadata, so the next controller continues
- * it.
+ * The progress of the current or most recent restore from a backup. It is stored in the metadata
+ * log, so that a new controller can continue the restore after a failover.
  *
  * @param url the store; empty for the cluster's own
  * @param askedMs the time that the operator has asked for, by which a repeated call is recognised

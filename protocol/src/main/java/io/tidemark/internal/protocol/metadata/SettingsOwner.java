@@ -3,7 +3,8 @@ package io.tidemark.internal.protocol.metadata;
 import java.util.Objects;
 
 /**
- * Names a set of settings that can change at run time.
+ * Identifies the broker or user to which dynamic settings apply. These are broker settings, quotas
+ * or SCRAM credentials that are stored in the metadata log and can change at run time.
  *
  * @param name a broker's ID or a user's name; empty for the default of all brokers or users
  */

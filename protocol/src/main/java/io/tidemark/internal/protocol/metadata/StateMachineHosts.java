@@ -4,12 +4,20 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Who runs the state of a topic with standbys, and what their code declares. It outlasts the topic.
+ * The controller's record of which nodes run a state machine type or a replicated journal, and
+ * which retention times their code declares. The longest declared times apply, so that no release
+ * deletes data that another release still needs.
+ *
+ * <p>The record outlives the type's topic. If the type is removed and created again, its revisions
+ * can therefore start above all earlier ones.
  *
  * @param removals how often a topic of this name was removed
- * @param newest the longest times that the highest version has ever declared. So neither a
- *     roll-back nor an outage shortens them
- * @param hosts those whose processes are no longer registered stay until the next change
+ *
+ * @param newest the longest times that the highest version has ever declared, which are kept so
+ * that neither a rollback nor an outage shortens them
+ *
+ * @param hosts the declaring processes; those that are no longer registered stay until the next
+ * change
  */
 public record StateMachineHosts(int removals, DeclaredRetention newest, List<Host> hosts) {
   public static final StateMachineHosts NONE =

@@ -4,15 +4,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A cluster's right to write to its folder in the store. The controller commits each mark here
- * before it writes it there. So the store has an unknown mark only if another cluster with the same
- * ID has written it: a copy, or the original of this copy.
+ * A cluster's right to write to its folder in the object store that holds its backups.
  *
- * @param marks the last mark of each recent term, oldest first
- * @param processes those that may write, by the lower halves of their incarnations. A copy of a
- *     directory runs in none of them
+ * <p>A cluster that is started from cloned disks has the same ID as the original, and would
+ * overwrite the original's backups. To detect this, the controller writes fencing tokens to the
+ * folder, and commits each token in this record first. A token in the store that is unknown here
+ * must therefore come from another cluster with the same ID.
+ *
+ * @param marks the last fencing token of each recent term, oldest first
+ *
+ * @param processes the processes that may write, by the lower halves of their incarnation IDs. A
+ * clone runs in other processes
+ *
  * @param addresses a hash of each node's ID and address when the processes were admitted
- * @param rival an address of a fenced cluster that wants the folder, too; empty for none
+ *
+ * @param rival an address of a fenced cluster that also wants the folder; empty for none
  */
 public record StoreOwnership(
     List<FencingToken> marks,
@@ -27,15 +33,22 @@ public record StoreOwnership(
   private static final int MAX_TERMS = 16;
 
   /**
-   * @param number the cluster's stopwatch: about the ms for which it has run with backups
-   * @param term the process that has taken the folder
+   * A value that the controller writes to the store to claim the cluster's folder.
+   *
+   * @param number monotonic cluster time: roughly the milliseconds that it has run with backups
+   *
+   * @param term identifies the process that has claimed the folder
    */
   public record FencingToken(long number, long term) {}
 
-  /** How the cluster treats a mark that it does not know. */
+  /**
+   * How the cluster treats a fencing token that it does not know.
+   */
   public enum Status {
     NORMAL,
-    /** A forced recovery may have lost the last marks. */
+    /**
+     * A forced recovery of the quorum may have lost the most recent fencing tokens.
+     */
     RECOVERED,
     /** Another cluster has the folder. */
     FENCED

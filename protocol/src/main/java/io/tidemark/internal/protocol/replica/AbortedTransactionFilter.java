@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Hides aborted transactions. The replica names them in its answer, and the reader drops their
- * batches (KIP-98).
+ * Hides the records of aborted transactions from {@code read_committed} consumers (KIP-98). These
+ * records stay in the log, so the replica lists the aborted transactions in its fetch response
+ * ({@link #name}), and the client skips their batches ({@link #drop}).
  */
 public final class AbortedTransactionFilter {
   /** An answer ends before it would name more, so that its header stays small. */

@@ -7,9 +7,11 @@ import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 
 /**
- * The controller's request to a replica during a backup or a restore.
+ * A step that the controller asks a replica to perform during a backup or a restore. For example,
+ * it briefly pauses the leaders' high watermarks to get offsets that are consistent across
+ * partitions, and then has the leaders upload their records up to those offsets.
  *
- * @param value the limit of a hold in ms, or the offset of an upload
+ * @param value the maximum pause in ms for {@code HOLD}, or the end offset for {@code UPLOAD}
  */
 public record BackupRequest(PartitionId partition, int leaderEpoch, Kind kind, long value)
     implements ReplicaRequest<BackupResponse> {

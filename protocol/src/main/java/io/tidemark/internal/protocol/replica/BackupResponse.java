@@ -4,6 +4,8 @@ import io.tidemark.common.ErrorCode;
 import java.nio.ByteBuffer;
 
 /**
+ * A replica's response to a {@link BackupRequest}, with the current offsets of its log.
+ *
  * @param message the reason for an error, or for a failed upload; otherwise empty
  * @param startOffset for an upload, the first offset on the leader's disk
  * @param endOffset includes the records that wait for the disk. After an upload request, it is the

@@ -7,8 +7,8 @@ import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 
 /**
- * Asks one replica, leader or follower, to clean its own log now. The answer comes when the pass
- * has ended, which can take minutes. Only a pass that began after the log's last record answers it.
+ * Asks one replica, leader or follower, to compact its log now. The response is sent when a
+ * compaction pass that began after the log's last record has finished, which can take minutes.
  *
  * @param leaderEpoch not checked, because every replica cleans by itself
  */

@@ -3,6 +3,8 @@ package io.tidemark.internal.protocol.replica;
 import io.tidemark.common.ErrorCode;
 
 /**
+ * The result of the log compaction that a {@link CompactRequest} has started.
+ *
  * @param error INVALID_CONFIG if the topic is not compacted; KAFKA_STORAGE_ERROR if the pass failed
  * @param message the reason for the error; empty without one
  * @param freedBytes by how much the pass has reduced the log; its files are deleted shortly

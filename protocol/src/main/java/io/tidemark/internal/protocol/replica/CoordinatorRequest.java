@@ -5,7 +5,11 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 
-/** Carries a request to the transaction coordinator, through the leader of its partition. */
+/**
+ * Addresses a {@link TransactionRequest} to a partition of {@code __transaction_state}. That
+ * partition's leader passes it to the transaction coordinator on the same broker, so these requests
+ * are routed like any other request to a replica.
+ */
 public record CoordinatorRequest(PartitionId partition, TransactionRequest body)
     implements ForwardedRequest<TransactionResponse> {
   @Override

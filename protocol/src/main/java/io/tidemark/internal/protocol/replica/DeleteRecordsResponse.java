@@ -3,6 +3,8 @@ package io.tidemark.internal.protocol.replica;
 import io.tidemark.common.ErrorCode;
 
 /**
+ * The leader's response to a {@link DeleteRecordsRequest}.
+ *
  * @param logStartOffset the leader's new log start offset; its followers delete the records later.
  *     −1 on an error
  * @param currentLeader the leader that the answering replica knows

@@ -8,7 +8,10 @@ import io.tidemark.internal.log.producer.ProducerStates;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The producers of a partition. */
+/**
+ * Lists the idempotent and transactional producers that a partition's leader knows, with their open
+ * transactions (KIP-664).
+ */
 public record DescribeProducersResponse(ErrorCode error, List<ActiveProducer> producers)
     implements ReplicaResponse {
   /**

@@ -8,6 +8,9 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
+ * A replica's response to a {@link FetchRequest}. It contains record batches, and the offsets that
+ * a follower or consumer needs to track what is committed and to detect a diverging log.
+ *
  * @param highWatermark of the answering replica; −1 on an error
  * @param lastStableOffset all transactions that began below it have ended; −1 on an error
  * @param logStartOffset −1 on an error

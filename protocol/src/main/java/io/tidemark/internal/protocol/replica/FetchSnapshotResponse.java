@@ -7,6 +7,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
+ * One chunk of the metadata log's snapshot, in response to a {@link FetchSnapshotRequest}.
+ *
  * @param currentLeader the leader that the answering member knows
  * @param snapshotEnd end offset of this snapshot; −1 on an error
  * @param snapshotEpoch −1 on an error

@@ -1,10 +1,12 @@
 package io.tidemark.internal.protocol.replica;
 
 /**
- * A request that the leader of a partition does not answer itself. The leader forwards it to the
- * coordinators of its broker, and the kind of coordinator that knows the request answers it. The
- * partition belongs to that kind's internal topic. A {@code SessionRequest} goes to the standby of
- * whichever replica gets it.
+ * A request that is addressed to a replica, but that the replica passes on to another component of
+ * its node. These components thereby share the routing and the connections of replicas.
+ *
+ * <p>A {@link CoordinatorRequest} goes from the partition's leader to the transaction coordinator.
+ * A {@link SessionRequest} goes to the actor that keeps the partition's state machines or journal
+ * state on the receiving replica.
  *
  * @param <A> type of the response
  */

@@ -3,6 +3,8 @@ package io.tidemark.internal.protocol.replica;
 import io.tidemark.common.ErrorCode;
 
 /**
+ * The offset that a {@link ListOffsetsRequest} has asked for.
+ *
  * @param offset −1 on an error, and when no record has this timestamp or a later one
  * @param timestamp the record's timestamp in ms since the epoch; −1 for none
  * @param leaderEpoch the epoch in which the offset was or will be written; −1 when it is unknown

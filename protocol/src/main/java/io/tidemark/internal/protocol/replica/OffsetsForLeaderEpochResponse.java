@@ -4,6 +4,9 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.producer.EarlierProducers;
 
 /**
+ * Says where a leader epoch ends in the leader's log. A follower or consumer uses this to find the
+ * offset at which its own history diverges from the leader's (KIP-101).
+ *
  * @param epoch the highest epoch in the leader's log that is not above the requested one; −1 for
  *     none
  * @param endOffset the end offset of that epoch; −1 for none

@@ -3,6 +3,8 @@ package io.tidemark.internal.protocol.replica;
 import io.tidemark.common.ErrorCode;
 
 /**
+ * The leader's response to a {@link ProduceRequest} or a {@link WriteMarkerRequest}.
+ *
  * @param baseOffset offset of the first record; −1 on an error
  * @param logStartOffset −1 on an error
  * @param currentLeader the leader that the answering replica knows

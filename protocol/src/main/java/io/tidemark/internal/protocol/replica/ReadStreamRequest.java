@@ -8,9 +8,13 @@ import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.stream.StreamWalk;
 
 /**
- * Requests the next page of a walk. Any replica answers it, because committed records never change.
- * One that has not committed the walk's offset answers OFFSET_NOT_AVAILABLE. If a link leads to no
- * record, the answer is OFFSET_OUT_OF_RANGE.
+ * Requests one page of a stream, that is, of the records with one key, such as an entity's events.
+ * Each of these records links to the previous one, so the replica reads backwards along the links
+ * instead of scanning the partition.
+ *
+ * <p>Any replica can respond, because committed records never change. The error is {@code
+ * OFFSET_NOT_AVAILABLE} if the replica has not yet committed the starting offset, and {@code
+ * OFFSET_OUT_OF_RANGE} if a link points to a record that does not exist.
  */
 public record ReadStreamRequest(PartitionId partition, StreamWalk walk)
     implements ReplicaRequest<ReadStreamResponse> {

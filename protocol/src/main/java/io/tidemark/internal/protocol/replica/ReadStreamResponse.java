@@ -5,6 +5,8 @@ import io.tidemark.internal.stream.StreamPage;
 import java.nio.ByteBuffer;
 
 /**
+ * One page of the records with one key, in response to a {@link ReadStreamRequest}.
+ *
  * @param page empty on an error
  */
 public record ReadStreamResponse(ErrorCode error, StreamPage page) implements ReplicaResponse {

@@ -10,8 +10,12 @@ import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
 
 /**
- * Calls to the replicated state of a partition, such as its machines (M5, M8). Each replica passes
- * them to its standby.
+ * Carries a batch of commands or queries to the state machines, or the replicated journal, of one
+ * partition. The replica passes it to its standby, the actor that keeps this state up to date from
+ * the log.
+ *
+ * <p>A client sends commands within a session and gives each a sequence number, so that the leader
+ * can recognize a retry and does not run the command twice (M5, M8). Queries need no session.
  *
  * @param session for commands, the offset of the session's first record; for VERSION, the broker
  * @param secret chosen by the client that opens the session, so that no other one can use it

@@ -6,6 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
+ * The replies to the commands or queries of a {@link SessionRequest}.
+ *
  * @param position the replies reflect all records below this offset; for OPEN, the session's ID;
  *     for DELIVER, how many of the first messages are accepted
  * @param message the reason of an error; otherwise empty

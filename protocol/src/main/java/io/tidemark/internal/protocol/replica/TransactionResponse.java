@@ -7,7 +7,10 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TransactionState;
 import java.util.List;
 
-/** Answers of a transaction coordinator. They are sent after the facts in them are committed. */
+/**
+ * A transaction coordinator's responses to a {@link TransactionRequest}. A response is sent only
+ * after the state that it reflects is committed, so a failover cannot undo a reported change.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
   @JsonSubTypes.Type(value = TransactionResponse.Failed.class, name = "failed"),
