@@ -6,9 +6,15 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 
-/** The fail-overs of entities that a node has seen since its start. Thread-safe. */
+/**
+ * Records the failovers that this node has seen since it started, in which the sharded entities of
+ * a failed node moved to other nodes. It keeps totals and the last 100 entries for monitoring. This
+ * class is thread-safe.
+ */
 public final class FailoverHistory {
-  /** One fail-over. {@code Failover} shows it to applications, and describes its components. */
+  /**
+   * One failover. The public type {@code Failover} describes the components.
+   */
   public record Entry(
       Instant at,
       int brokerId,
@@ -25,7 +31,9 @@ public final class FailoverHistory {
 
   public FailoverHistory() {}
 
-  /** Counts it, and drops the oldest of 100. */
+  /**
+   * Adds a failover to the totals and to the recent entries.
+   */
   public synchronized void add(Entry failover) {
     if (recent.size() == MAX_RECENT) {
       recent.removeLast();

@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Finds free ports of the loopback address. They are below the range that the system uses for
- * outgoing connections, which could take a port before its node does.
+ * Finds free loopback ports for the nodes of tests and local clusters.
  *
- * <p>Each process takes its ports in turn from a block of its own. So tests that run side by side
- * do not take a port whose node is starting or restarting.
+ * <p>A port must stay free until its node binds it, and while that node restarts. The ports are
+ * therefore below the ephemeral range that the operating system uses for outgoing connections, and
+ * each JVM claims its own block of ports so that parallel tests do not collide.
  */
 @SuppressWarnings("AddressSelection") // It is an address, not a name.
 public final class FreePorts {

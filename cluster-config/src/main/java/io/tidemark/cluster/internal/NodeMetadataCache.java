@@ -12,9 +12,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** What a node knows of its cluster: the newest metadata and the active controller. Thread-safe. */
+/**
+ * Holds a node's latest committed cluster metadata and the address of the active controller, so
+ * that any thread can read them without asking an actor. It notifies each {@link NodeObserver} of
+ * changes. This class is thread-safe.
+ */
 public final class NodeMetadataCache {
-  /** An active controller writes at least once in each interval. */
+  /**
+   * An active controller writes periodically, so no new metadata for this long means that it is
+   * unreachable.
+   */
   private static final long SILENCE_NANOS = 3 * HealingSettings.DEFAULT.seenInterval().toNanos();
 
   private final int brokerId;
@@ -115,7 +122,8 @@ public final class NodeMetadataCache {
 
   public boolean isReady() {
     MetadataImage known = image;
-    // An observer keeps its last leader for ever, so only new records prove that there is one.
+    // A node that does not vote never forgets the last leader of the quorum, so only recent
+    // metadata proves that a controller is still active.
     return controllerAddress != null
         && System.nanoTime() - changedAt < SILENCE_NANOS
         && isRegistered(known)
@@ -123,7 +131,10 @@ public final class NodeMetadataCache {
         && !known.brokers().get(brokerId).fenced();
   }
 
-  /** Whether that metadata has this run of the node. It may have registered more than once. */
+  /**
+   * Returns whether the metadata contains a registration of this process. Only the lower half of
+   * the incarnation ID is compared, because the same process may register several times.
+   */
   public boolean isRegistered(MetadataImage metadata) {
     RegisteredBroker self = metadata.brokers().get(brokerId);
     return self != null

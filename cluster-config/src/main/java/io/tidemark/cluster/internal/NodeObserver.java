@@ -3,7 +3,10 @@ package io.tidemark.cluster.internal;
 import io.tidemark.internal.metadata.MetadataImage;
 import java.util.UUID;
 
-/** Gets news of the cluster's nodes, on threads that it must not block. */
+/**
+ * A listener through which other components of a node learn of new cluster metadata and of crashed
+ * peers. It is called on Tidemark's own threads and must not block.
+ */
 public interface NodeObserver {
   /** Newer committed metadata. */
   void metadataChanged(MetadataImage metadata);

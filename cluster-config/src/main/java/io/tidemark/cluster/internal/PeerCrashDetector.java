@@ -19,10 +19,13 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * Detects within milliseconds that another node's process has ended. The kernel then closes an idle
- * connection and refuses the next one. Only a greeting and pings are sent. A node that lost its
- * network closes no connection: session timeouts detect that. A false alarm moves leaders, but
- * loses no data.
+ * Detects within milliseconds that another node's process has exited, so that failover need not
+ * wait for a session timeout.
+ *
+ * <p>It keeps an idle TCP connection to each peer's liveness port. When a process exits, its
+ * operating system closes that connection and refuses the next one. A power failure or network
+ * partition gives no such signal, and is left to the session timeout. A false alarm moves
+ * leaderships but loses no data.
  */
 public final class PeerCrashDetector {
   /** The longest pause before the next connection to a node. */
@@ -53,7 +56,9 @@ public final class PeerCrashDetector {
   private final PortListener listener;
   private final BiConsumer<Integer, UUID> died;
 
-  /** Only the thread of the greetings uses them. */
+  /**
+   * Accessed only on the handshake thread of {@link ConnectionsExtension}.
+   */
   private final Map<Integer, Link> links = new HashMap<>();
 
   private final Set<Integer> dead = ConcurrentHashMap.newKeySet();
@@ -155,6 +160,8 @@ public final class PeerCrashDetector {
     if (refused && links.get(link.broker) == link) {
       dead.add(link.broker);
     }
+    // Report only a peer that was reachable before. Otherwise a firewall that rejects this port
+    // would make a healthy node look crashed.
     if (refused && link.wasConnected && !link.isReported) {
       link.isReported = true;
       died.accept(link.broker, link.peer.incarnation());

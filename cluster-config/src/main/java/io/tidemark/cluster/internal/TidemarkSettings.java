@@ -33,7 +33,8 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * A node's settings, checked.
+ * A node's settings, parsed from the {@code tidemark} section of the configuration. They are
+ * validated at startup, so that a mistake is reported with its path and the allowed values.
  *
  * @param brokerId −1 for a node without storage that has none
  * @param voters {@code host:port} of the first voters' actor systems; the quorum records the
@@ -223,7 +224,7 @@ public record TidemarkSettings(
         archive != null,
         interval,
         backupRetention(read),
-        // Two rounds of cuts and uploads, and time for a fail-over.
+        // Allow for two cycles of taking and uploading a backup, plus a failover.
         2 * (interval + upload) + Duration.ofMinutes(3).toMillis(),
         BackupSettings.HOLD_MS,
         upload,

@@ -7,7 +7,8 @@ import java.util.UUID;
 import java.util.function.IntSupplier;
 
 /**
- * The parts of a node that its replicated states need.
+ * The node's identity, broker and replicas, which {@link StandbyHost} needs to run state machines
+ * and replicated journals on this node.
  *
  * @param incarnation of this process
  * @param voters returns how many voters the quorum is meant to have, which is the minimum number of

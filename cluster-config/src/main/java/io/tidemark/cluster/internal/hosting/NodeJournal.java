@@ -48,13 +48,22 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/** One replicated journal on a node. The first call creates its topic. */
+/**
+ * Gives a node access to one replicated journal, the topic in which Akka Persistence entities store
+ * their events, snapshots and durable state.
+ *
+ * <p>It sends commands to the partition leaders, reads records from a local replica where possible,
+ * and limits the memory of concurrent reads. {@link #host} also starts a {@link JournalState} for
+ * each of the node's own replicas. The topic is created on first use.
+ */
 public final class NodeJournal implements JournalPartitions {
 
   private static final int MAX_BYTES = 512 << 10;
   private static final long CHECKPOINT_BYTES = 16 << 20;
 
-  /** Between a usual page, and one with the largest record. */
+  /**
+   * The memory that is reserved for a read: more than a typical page, but less than the largest.
+   */
   private static final int PAGE_BYTES = 256 << 10;
 
   /** Projections have a day to read a deleted event, and a purge takes a week at most. */
@@ -66,7 +75,9 @@ public final class NodeJournal implements JournalPartitions {
   private final JournalTopic journal;
   private final List<CommandDeadlines> leaders;
 
-  /** The open requests for heads, by partition. */
+  /**
+   * The number of pending lookups of an entity's latest record, by partition.
+   */
   private final AtomicIntegerArray recoveries;
 
   private final ActorSystem<?> system;
@@ -78,7 +89,7 @@ public final class NodeJournal implements JournalPartitions {
   private final ActorRef<Object> reader;
   private final int ownMaxBytes;
 
-  private final Runnable needed;
+  private final Runnable ensureHosted;
   private final MemoryAdmissionQueue largeValues;
 
   /** By partition, so that an unavailable one holds up no other. */
@@ -93,8 +104,8 @@ public final class NodeJournal implements JournalPartitions {
       TidemarkSettings settings,
       BrokerApi broker,
       StandbyHost standbys,
-      Runnable needed) {
-    this.needed = needed;
+      Runnable ensureHosted) {
+    this.ensureHosted = ensureHosted;
     this.journal = journal;
     this.leaders =
         IntStream.range(0, journal.partitions())
@@ -176,10 +187,10 @@ public final class NodeJournal implements JournalPartitions {
   public CompletionStage<Result> run(int partition, JournalCommand command) {
     CompletionStage<Result> result =
         leaders.get(partition).run(command, StreamReadActor.TIMEOUT_NANOS);
-    return command instanceof JournalCommand.Recover ? counted(partition, result) : result;
+    return command instanceof JournalCommand.Recover ? countAsRecovery(partition, result) : result;
   }
 
-  private <T> CompletionStage<T> counted(int partition, CompletionStage<T> call) {
+  private <T> CompletionStage<T> countAsRecovery(int partition, CompletionStage<T> call) {
     recoveries.incrementAndGet(partition);
     return call.whenComplete((result, failure) -> recoveries.decrementAndGet(partition));
   }
@@ -208,7 +219,7 @@ public final class NodeJournal implements JournalPartitions {
 
   @Override
   public CompletionStage<StreamHead> head(int partition, String key) {
-    return counted(
+    return countAsRecovery(
             partition,
             call(SessionRequest.Kind.READ, partition, ByteBuffer.wrap(key.getBytes(UTF_8))))
         .thenApplyAsync(reply -> Result.decode(reply).head(), system.executionContext());
@@ -248,10 +259,10 @@ public final class NodeJournal implements JournalPartitions {
                         outcomeUnknown ? "The write may be stored" : "Nothing was written");
             result.completeExceptionally(
                 new JournalException(
-                    error, error == ErrorCode.INVALID_PARTITIONS ? conflict() : text));
+                    error, error == ErrorCode.INVALID_PARTITIONS ? partitionCountMismatch() : text));
           }
         };
-    needed.run();
+    ensureHosted.run();
     standbys
         .client(journal.topic())
         .call(
@@ -265,7 +276,7 @@ public final class NodeJournal implements JournalPartitions {
     return result;
   }
 
-  private String conflict() {
+  private String partitionCountMismatch() {
     return "the journal's settings have partitions = %s, but its topic %s has %s. That number cannot change: correct the setting, or migrate to a second journal"
         .formatted(journal.partitions(), journal.topic(), partitions().size());
   }

@@ -21,8 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicated journals on a node. Every node runs its replicas of a journal once the topic
- * exists, whether or not it has entities or settings for it. Thread-safe.
+ * Keeps a node's {@link NodeJournal} for each replicated journal. This class is thread-safe.
+ *
+ * <p>The controller may make any node with a replica the leader of a journal partition. This class
+ * therefore watches the metadata and hosts every journal whose topic exists, even if the
+ * application on this node never uses it.
  */
 public final class NodeJournalRegistry implements NodeObserver {
   private static final Logger LOG = LoggerFactory.getLogger(NodeJournalRegistry.class);
@@ -64,7 +67,9 @@ public final class NodeJournalRegistry implements NodeObserver {
         .map(it -> of(new JournalTopic(topic, it.partitions())));
   }
 
-  /** Those of all journals. */
+  /**
+   * Returns the partitions of all journals.
+   */
   public List<PartitionId> partitions() {
     return journals.values().stream().flatMap(it -> it.partitions().stream()).distinct().toList();
   }

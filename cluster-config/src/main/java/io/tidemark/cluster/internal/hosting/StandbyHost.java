@@ -33,8 +33,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * The replicated states that this node hosts: types of machines, and the journal. It creates their
- * topics, and runs a {@link Standby} in an actor for each of their replicas here. Thread-safe.
+ * Runs the state machine types and replicated journals of one node. This class is thread-safe.
+ *
+ * <p>Each of them stores its data in a topic, which this class asks the controller to create. For
+ * every local replica of such a topic, it starts an actor with a {@link Standby}. That actor
+ * applies the committed records to its in-memory state, so that the replica can take over quickly
+ * when it becomes the leader. The actors start and stop as the metadata assigns replicas to this
+ * node.
  */
 public final class StandbyHost implements NodeObserver {
 
@@ -57,14 +62,14 @@ public final class StandbyHost implements NodeObserver {
   private final Map<PartitionId, Running> running = new ConcurrentHashMap<>();
   private final Map<String, SessionClient> clients = new ConcurrentHashMap<>();
 
-  private final StandbySet set;
+  private final StandbySet standbySet;
   private final InitialLoadTracker firstLoad;
 
   public StandbyHost(ActorSystem<?> system, HostingContext node) {
     this.system = system;
     this.node = node;
     this.nodes = new ClusterNodes(system, List.of(node.address()));
-    this.set = new StandbySet(node.self());
+    this.standbySet = new StandbySet(node.self());
     this.firstLoad =
         new InitialLoadTracker(
             node.self(), it -> node.replicas().status(it, null, false).endOffset(), this::applied);
@@ -83,10 +88,10 @@ public final class StandbyHost implements NodeObserver {
       String dispatcher,
       Function<ReplicatedStateContext, ReplicatedState> state) {
     String topic = declared.topic();
-    Optional<String> conflict = declared.conflictIn(set.image());
+    Optional<String> conflict = declared.conflictIn(standbySet.image());
     // Metadata from before the registration may have a topic that was removed since.
     if (conflict.isPresent()
-        && set.image()
+        && standbySet.image()
             .isRegistered(
                 new StateMachineHosts.Host(
                     node.self(), node.incarnation(), declared.retention()))) {
@@ -98,7 +103,7 @@ public final class StandbyHost implements NodeObserver {
         != null) {
       throw new IllegalStateException("this node already hosts the topic " + topic);
     }
-    apply(set.host(topic));
+    apply(standbySet.host(topic));
   }
 
   /** This node's one client of a topic. Its reads go to this node's replicas. */
@@ -119,34 +124,34 @@ public final class StandbyHost implements NodeObserver {
 
   @Override
   public synchronized void metadataChanged(MetadataImage newer) {
-    apply(set.imageChanged(newer));
+    apply(standbySet.imageChanged(newer));
   }
 
   private void apply(StandbySet.Changes changes) {
     changes.stopped().forEach(this::stop);
     changes.told().forEach(this::tell);
-    hosted.values().forEach(it -> it.declarer().imageChanged(set.image()));
+    hosted.values().forEach(it -> it.declarer().imageChanged(standbySet.image()));
   }
 
   private void tell(PartitionId partition) {
-    Hosted kind = hosted.get(set.image().topicsById().get(partition.topicId()).name());
-    Running one = running.computeIfAbsent(partition, it -> start(it, kind));
-    if (one != null) {
-      one.actor.tell(new CoordinatorRuntimeActor.ImageChanged(set.image()));
+    Hosted hostedTopic = hosted.get(standbySet.image().topicsById().get(partition.topicId()).name());
+    Running instance = running.computeIfAbsent(partition, it -> start(it, hostedTopic));
+    if (instance != null) {
+      instance.actor.tell(new CoordinatorRuntimeActor.ImageChanged(standbySet.image()));
     }
   }
 
   /** Returns null when the actor system is terminating. */
-  private Running start(PartitionId partition, Hosted kind) {
-    Running one = new Running();
-    one.inbox =
+  private Running start(PartitionId partition, Hosted hostedTopic) {
+    Running instance = new Running();
+    instance.inbox =
         new StandbyInbox(MemoryBudgetExtension.of(system).open(MemoryCategory.WRITES, "standbys"));
     Standby.Setup core =
         new Standby.Setup(
             node.self(),
             partition,
-            kind.state(),
-            status -> reported(one, status),
+            hostedTopic.state(),
+            status -> reported(instance, status),
             SessionRequest.SESSION_TIMEOUT_NANOS,
             LocalStorage.get(system)::diskFull,
             MemoryBudgetExtension.of(system));
@@ -161,45 +166,45 @@ public final class StandbyHost implements NodeObserver {
             },
             node.replicas()::limitCompaction);
     try {
-      one.actor =
+      instance.actor =
           system.systemActorOf(
               ActorFailurePolicy.KEEP_RESTARTING.supervise(CoordinatorRuntimeActor.create(setup)),
               "tidemark-standby-" + UUID.randomUUID(),
-              DispatcherSelector.fromConfig(kind.dispatcher()));
+              DispatcherSelector.fromConfig(hostedTopic.dispatcher()));
     } catch (IllegalStateException terminating) {
       return null;
     }
     node.replicas()
-        .attach(partition, (request, answer) -> one.inbox.offer(request, answer, one.actor));
-    return one;
+        .attach(partition, (request, answer) -> instance.inbox.offer(request, answer, instance.actor));
+    return instance;
   }
 
-  private synchronized void reported(Running one, StandbyStatus status) {
-    one.status = status;
-    set.reported(status, System.nanoTime());
+  private synchronized void reported(Running instance, StandbyStatus status) {
+    instance.status = status;
+    standbySet.reported(status, System.nanoTime());
   }
 
   /** Whether the states have loaded what their logs had at this node's start. */
   public synchronized boolean haveLoaded() {
-    return firstLoad.isDone(set.image(), hosted.keySet(), System.nanoTime());
+    return firstLoad.isDone(standbySet.image(), hosted.keySet(), System.nanoTime());
   }
 
   private long applied(PartitionId partition) {
-    Running one = running.get(partition);
-    return one == null || one.status == null ? -1 : one.status.applied();
+    Running instance = running.get(partition);
+    return instance == null || instance.status == null ? -1 : instance.status.applied();
   }
 
   /** The partitions whose standbys could lead at once. */
   public synchronized List<PartitionId> loaded() {
-    return set.loaded(System.nanoTime());
+    return standbySet.loaded(System.nanoTime());
   }
 
   private void stop(PartitionId partition) {
-    Running one = running.remove(partition);
-    if (one != null) {
+    Running instance = running.remove(partition);
+    if (instance != null) {
       node.replicas().detach(partition);
-      one.actor.tell(new CoordinatorRuntimeActor.Stop());
-      one.inbox.close();
+      instance.actor.tell(new CoordinatorRuntimeActor.Stop());
+      instance.inbox.close();
     }
   }
 

@@ -19,7 +19,11 @@ import io.tidemark.internal.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** The actor that runs {@link StreamReadCore}. */
+/**
+ * The actor through which a node reads entities' records from the replicas of a replicated journal,
+ * for example during recovery. It supplies the messaging and timers for {@link StreamReadCore},
+ * which chooses the replica and decides when to retry.
+ */
 final class StreamReadActor extends AbstractBehavior<Object> implements StreamReadCore.Port {
   /** For a call to the journal with all its attempts. */
   static final long TIMEOUT_NANOS = 30_000_000_000L;

@@ -7,7 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The wishes of this node's code for the topic of a replicated state.
+ * Describes the topic that a state machine type or a replicated journal needs, as declared by the
+ * application on this node. The controller creates the topic from it if the topic does not exist.
  *
  * @param defaults further settings of a new topic
  */

@@ -17,15 +17,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends one declaration to the controller whenever the metadata lacks it: at the start, and after a
- * restore. Thread-safe.
+ * Tells the controller that this node runs a state machine type or a replicated journal, which also
+ * creates its topic if necessary. It repeats the {@link TopicDeclaration} whenever the metadata
+ * does not list this node for the topic, as after a restart or a restore. This class is
+ * thread-safe.
  */
 final class TopicDeclarationSender {
 
   private static final Logger LOG = LoggerFactory.getLogger(TopicDeclarationSender.class);
-  private static final Duration AGAIN = Duration.ofMillis(250);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
-  /** At a cluster's first start, the other nodes register a little later. */
+  /**
+   * How many refusals pass without a warning. They are normal while a new cluster waits for its
+   * other nodes to register.
+   */
   private static final int QUIET_REFUSALS = 40;
 
   private final ActorSystem<?> system;
@@ -90,7 +95,7 @@ final class TopicDeclarationSender {
             failed.message());
       }
     }
-    later(AGAIN, this::checkAgain);
+    later(RETRY_DELAY, this::checkAgain);
   }
 
   private synchronized void checkAgain() {

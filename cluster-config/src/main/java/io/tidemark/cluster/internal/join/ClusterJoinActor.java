@@ -27,8 +27,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Joins the Akka cluster of the controller quorum's leader: the actor around {@link
- * ClusterJoinCore}.
+ * Makes this node join the Akka cluster that the active controller belongs to, without the need for
+ * seed nodes. It periodically asks other nodes about their membership, and carries out the
+ * decisions of {@link ClusterJoinCore}.
  */
 public final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Command> {
   public static final String NAME = "tidemark-join";
@@ -73,7 +74,7 @@ public final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Co
   private final Node node;
   private final Cluster cluster;
   private final String self;
-  private final ClusterJoinCore choice;
+  private final ClusterJoinCore core;
   private final long origin = System.nanoTime();
 
   private ClusterJoinActor(
@@ -84,7 +85,7 @@ public final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Co
     this.node = node;
     this.cluster = Cluster.get(context.getSystem());
     this.self = BrokerShardAllocationStrategy.hostPort(cluster.selfMember().address());
-    this.choice = new ClusterJoinCore(self, node.voters().get());
+    this.core = new ClusterJoinCore(self, node.voters().get());
   }
 
   public static Behavior<Command> create(Node node) {
@@ -112,15 +113,15 @@ public final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Co
   }
 
   private Behavior<Command> onAnswer(Answer answer) {
-    choice.answered(answer.address(), answer.joined(), answer.oldest(), now());
+    core.answered(answer.address(), answer.joined(), answer.oldest(), now());
     return this;
   }
 
   private Behavior<Command> onTick(Tick tick) {
     JoinState joinState =
         new JoinState(node.leader().get(), node.registered().getAsBoolean(), isJoined(), oldest());
-    choice.nodesChanged(node.voters().get(), node.brokers().get());
-    Decision decision = choice.decide(joinState, now());
+    core.nodesChanged(node.voters().get(), node.brokers().get());
+    Decision decision = core.decide(joinState, now());
     if (decision instanceof Decision.Form) {
       getContext().getLog().debug("{} forms the Akka cluster", self);
       join(self);
@@ -132,17 +133,17 @@ public final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Co
           .warn(
               "{} is in another Akka cluster than the controller, and restarts its actor system",
               self);
-      FatalFailureMonitor supervisor = FatalFailureMonitor.get(getContext().getSystem());
+      FatalFailureMonitor failureMonitor = FatalFailureMonitor.get(getContext().getSystem());
       CompletableFuture.runAsync(
               node.restartNode(), ApplicationDispatcher.pool(getContext().getSystem()))
           .exceptionally(
               failure -> {
-                supervisor.failed("restart of the node", failure);
+                failureMonitor.failed("restart of the node", failure);
                 return null;
               });
       return Behaviors.stopped();
     }
-    choice.toAsk(joinState).forEach(this::ask);
+    core.toAsk(joinState).forEach(this::ask);
     timers.startSingleTimer(tick, joinState.joined() ? MEMBERS_TICK : TICK);
     return this;
   }

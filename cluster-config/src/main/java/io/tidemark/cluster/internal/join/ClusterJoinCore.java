@@ -7,11 +7,15 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Decides which Akka cluster a node joins: the one of the controller quorum's leader. A pure core.
+ * Decides whether a node joins an existing Akka cluster or forms a new one. It performs no I/O.
  *
- * <p>Only the leader forms a new cluster. Its broker must be registered, which shows that a
- * majority follows it. And every voter and running broker must answer that it is in no cluster. The
- * leader waits for a silent one, which may be in one.
+ * <p>Nodes that restart independently could form two Akka clusters. The controller quorum elects
+ * its leader without Akka Cluster, so all nodes avoid this by joining that leader's cluster. A node
+ * that finds itself in a different one restarts.
+ *
+ * <p>Only the leader forms a new cluster, and only once its broker is registered, which proves that
+ * a majority follows it. It first asks the voters and running brokers whether they are already in a
+ * cluster. It waits for all to respond, or, after five seconds, for a majority of the voters.
  */
 final class ClusterJoinCore {
   /** Older answers are ignored. */
@@ -63,7 +67,7 @@ final class ClusterJoinCore {
   private final Map<String, Answer> answers = new HashMap<>();
   private String leader;
   private long probingSince;
-  private long strayedSince = -1;
+  private long inOtherClusterSince = -1;
   private long confirmedUntil;
   private boolean isConfirmed;
   private boolean isLeaderBlocked;
@@ -110,14 +114,14 @@ final class ClusterJoinCore {
       leader = joinState.leader();
       probingSince = now;
       confirmedUntil = now;
-      strayedSince = -1;
+      inOtherClusterSince = -1;
       answers.clear();
     }
     answers.values().removeIf(answer -> now - answer.at() > FRESH_NANOS);
     if (joinState.joined()) {
       return checkCluster(joinState, now);
     }
-    strayedSince = -1;
+    inOtherClusterSince = -1;
     if (!leader.equals(self)) {
       return follow(now);
     }
@@ -125,8 +129,10 @@ final class ClusterJoinCore {
   }
 
   /**
-   * Akka lets no restarted node in while a member is unreachable. That member may be this node's
-   * former process, which Akka downs when this node asks to join. So the leader may wait for it.
+   * Joins the leader's cluster, or any member's if the leader itself seems unable to join. Akka
+   * admits no restarted node while a member is unreachable. That member may be this node's previous
+   * process, which Akka downs only when this node asks to join, so waiting for the leader could
+   * deadlock.
    */
   private Decision follow(long now) {
     if (isMember(leader)) {
@@ -137,8 +143,8 @@ final class ClusterJoinCore {
   }
 
   private Decision lead(long now) {
-    long free = voters.stream().filter(this::hasAnswered).count();
-    boolean waitedLong = now - probingSince >= SILENCE_NANOS && 2 * free > voters.size();
+    long respondingVoters = voters.stream().filter(this::hasAnswered).count();
+    boolean waitedLong = now - probingSince >= SILENCE_NANOS && 2 * respondingVoters > voters.size();
     boolean mayForm = nodes.stream().allMatch(this::hasAnswered) || waitedLong;
     return joinFirstMember().orElse(mayForm ? new Decision.Form() : WAIT);
   }
@@ -164,14 +170,14 @@ final class ClusterJoinCore {
             && answer.oldest() != null
             && !answer.oldest().equals(joinState.oldest());
     if (answer != null && !differs) {
-      strayedSince = -1;
-    } else if (differs && strayedSince < 0) {
-      strayedSince = now;
+      inOtherClusterSince = -1;
+    } else if (differs && inOtherClusterSince < 0) {
+      inOtherClusterSince = now;
     }
     if (answer != null && answer.oldest() != null && !differs) {
       confirmedUntil = answer.at() + CONFIRMED_NANOS;
     }
     isConfirmed = now < confirmedUntil;
-    return differs && now - strayedSince >= STRAY_NANOS ? new Decision.RestartNode() : WAIT;
+    return differs && now - inOtherClusterSince >= STRAY_NANOS ? new Decision.RestartNode() : WAIT;
   }
 }

@@ -30,11 +30,14 @@ import org.slf4j.LoggerFactory;
 import scala.Option;
 
 /**
- * The mailbox of Akka's cluster daemon. It holds each request to join until both nodes have
- * accepted each other's identity. All ways to join end here: seed nodes, Cluster Bootstrap, and
- * {@link ClusterJoinActor}. Akka's own check of a joining node sees only settings.
+ * Prevents nodes of different Tidemark clusters, such as production and a clone of its disks, from
+ * joining the same Akka cluster.
  *
- * <p>The question is an {@link Identify}, which a member without Tidemark answers, too.
+ * <p>Akka's own join check compares only configuration. This class therefore replaces the mailbox
+ * of Akka's cluster daemon, and delays each join request until both nodes have accepted each
+ * other's {@link NodeIdentity}. That covers seed nodes, Cluster Bootstrap and {@link
+ * ClusterJoinActor} alike. The identity is requested with an {@link Identify} message, so that
+ * members without Tidemark can respond and join too.
  */
 public final class JoinGuardMailbox
     implements MailboxType, ProducesMessageQueue<UnboundedMailbox.MessageQueue> {
@@ -49,7 +52,9 @@ public final class JoinGuardMailbox
 
   private record Admitted(Envelope join) implements akka.actor.NoSerializationVerificationNeeded {}
 
-  /** Made by Akka, of the mailbox's settings. */
+  /**
+   * Akka calls this constructor by reflection.
+   */
   public JoinGuardMailbox(ActorSystem.Settings settings, Config config) {}
 
   @Override
@@ -82,7 +87,10 @@ public final class JoinGuardMailbox
       this.system = system;
     }
 
-    /** Akka repeats a request that is dropped. */
+    /**
+     * Delivers the join request after the identity check. Dropping it is safe, because Akka
+     * retries.
+     */
     void hold(ActorRef daemon, Envelope join) {
       String joiner = daemon.path().toStringWithAddress(join.sender().path().address());
       withOwnCheck(

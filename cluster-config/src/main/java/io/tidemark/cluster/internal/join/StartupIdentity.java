@@ -14,7 +14,10 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 
-/** The identity of a node before it has read its metadata. */
+/**
+ * Builds a node's provisional identity from its settings and data directory. The node uses it to
+ * reject peers of other clusters during startup, before it has read its metadata log.
+ */
 public final class StartupIdentity {
   private StartupIdentity() {}
 

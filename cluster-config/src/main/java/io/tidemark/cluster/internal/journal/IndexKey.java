@@ -3,7 +3,11 @@ package io.tidemark.cluster.internal.journal;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 
-/** A property by which a scan selects records. */
+/**
+ * A criterion by which a query selects records of the replicated journal: a tag, an entity type,
+ * one entity, or all entities. Each replica keeps an index from these keys to offset ranges, so
+ * that a query such as {@code eventsByTag} need not read the whole log.
+ */
 public record IndexKey(StreamId.Kind kind, Attribute by, String name) {
   /** The meaning of the name. */
   public enum Attribute {
@@ -29,7 +33,10 @@ public record IndexKey(StreamId.Kind kind, Attribute by, String name) {
     return new IndexKey(kind, Attribute.TAG, tag);
   }
 
-  /** The same in each process. Entities are too many for the index, so they have their type's. */
+  /**
+   * Returns a hash that is the same in every JVM. A key for one entity maps to the hash of its
+   * entity type, because indexing each entity would take too much memory.
+   */
   public int indexKey() {
     return by == Attribute.ENTITY
         ? type(kind, kind.of(name).entityType()).indexKey()

@@ -10,8 +10,12 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * A change of one partition of the replicated journal. The leader knows only streams and numbers:
- * it never looks into a value.
+ * A command that a node sends to the leader of one partition of the replicated journal, for example
+ * to append an entity's events.
+ *
+ * <p>Commands refer to streams, which are the records with one key (see {@link StreamId}). The
+ * leader checks only a stream's head, that is, its highest sequence number and the offset of its
+ * last record. It never deserializes events, so it does not need the application's classes.
  */
 public sealed interface JournalCommand {
   /** For a condition that is not checked. */
@@ -52,8 +56,9 @@ public sealed interface JournalCommand {
   record Purge(String persistenceId, String stateTag) implements JournalCommand {}
 
   /**
-   * Reads a head for a recovery (J8). As a command, it follows all writes that the leader has, and
-   * ends those that its session has given up.
+   * Reads a stream's head for a recovering entity. It is a command rather than a query so that it
+   * is ordered after all writes that the leader has accepted, and so that no write that its session
+   * has abandoned can be stored afterwards (J8).
    */
   record Recover(String key) implements JournalCommand {}
 
@@ -65,18 +70,23 @@ public sealed interface JournalCommand {
   record WithDeadline(long deadlineMs, JournalCommand command) implements JournalCommand {}
 
   /**
-   * Keeps the cleaner below an offset for a reader. The offset of a hold never decreases.
+   * Stops log compaction at an offset, so that records are kept until a reader such as an outbox
+   * has processed them. A reader's limit never decreases.
    *
-   * @param offset {@link #RELEASE} removes the hold
+   * @param offset the new limit, or {@link #RELEASE} to remove it
    */
   record SetCompactionLimit(String reader, long offset) implements JournalCommand {
     public static final long RELEASE = -1;
   }
 
   /**
-   * @param head of the stream after the command; for a hold, its number is the held offset
+   * The leader's reply to a command.
+   *
+   * @param head of the stream after the command; for a compaction limit, its number is the limit
+   *
    * @param position the log's end for a {@link Recover}, or after a missed deadline; otherwise −1
-   * @param timeMs the log's time, if there is a position
+   *
+   * @param timeMs the leader's timestamp for new records, if there is a position
    */
   record Result(boolean accepted, StreamHead head, long position, long timeMs) {
     public Result(boolean accepted, StreamHead head) {

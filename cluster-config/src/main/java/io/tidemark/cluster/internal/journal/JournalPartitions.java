@@ -8,8 +8,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * The partitions of the journal's topic. Commands and heads of one partition take effect in the
- * order of the calls. After a failed command, it is unknown whether it took effect.
+ * The interface through which the event, snapshot and state stores reach the partitions of a
+ * replicated journal. It hides routing and retries, so that the stores run unchanged on a real node
+ * and in the simulator.
+ *
+ * <p>Calls to {@link #run} and {@link #head} for one partition take effect in the order in which
+ * they were made. A command that fails may still have taken effect.
  */
 public interface JournalPartitions {
   JournalTopic journal();
@@ -17,7 +21,9 @@ public interface JournalPartitions {
   /** Runs a command once, however often it is sent. */
   CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command);
 
-  /** A linearizable read. */
+  /**
+   * Reads the highest sequence number and the last offset of a stream. The read is linearizable.
+   */
   CompletionStage<StreamHead> head(int partition, String key);
 
   /**

@@ -7,7 +7,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
-/** The value of a record in a stream. docs/internals/storage-format.md has the bytes. */
+/**
+ * The value of a record in the replicated journal's topic: an entity's events, part of a snapshot,
+ * a durable state or a deletion. {@code docs/internals/storage-format.md} specifies the encoding.
+ */
 public sealed interface JournalRecord {
   /** The first bytes of a value have all fields except events, states and snapshots. */
   int FIELDS_BYTES = 64;
@@ -23,7 +26,10 @@ public sealed interface JournalRecord {
     }
   }
 
-  /** Some bytes of a {@link LargeValueCommit} value. Without that record, they mean nothing. */
+  /**
+   * One chunk of a value that exceeds a record. It counts only once a {@link LargeValueCommit}
+   * follows.
+   */
   record LargeValuePart(ByteBuffer bytes) implements JournalRecord {}
 
   /**

@@ -3,9 +3,11 @@ package io.tidemark.cluster.internal.journal;
 import io.tidemark.internal.protocol.TopicName;
 
 /**
- * One replicated journal. It shares no entity with another one.
+ * Identifies a replicated journal by its topic, and maps entities to partitions. Each partition
+ * holds a contiguous range of Akka Persistence's 1,024 slices, so a query by slices reads only some
+ * of the partitions.
  *
- * @param partitions a power of two, so that none of Akka's slice ranges needs two partitions partly
+ * @param partitions a power of two, so that partition boundaries align with Akka's slice ranges
  */
 public record JournalTopic(String topic, int partitions) {
   public static final int MAX_PARTITIONS = 16;

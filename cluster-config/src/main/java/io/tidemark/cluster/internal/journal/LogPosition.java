@@ -4,8 +4,11 @@ import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 
 /**
- * A place between two records of a partition. Leader epochs never repeat, so it also identifies the
- * history before it.
+ * The position at which a query continues reading a partition of the replicated journal.
+ *
+ * <p>An offset alone is ambiguous, because it may refer to other records after a restore from a
+ * backup. The position therefore includes the topic and the preceding record's leader epoch, which
+ * lets a replica detect that the reader has seen a different history.
  *
  * @param journal a hash of the topic's ID; 0 when unknown
  * @param offset of the next record

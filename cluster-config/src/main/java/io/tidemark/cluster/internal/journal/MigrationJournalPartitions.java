@@ -8,9 +8,19 @@ import io.tidemark.internal.stream.StreamWalk;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** A journal as a migration writes it: also while it is closed, and after any purge. */
+/**
+ * Wraps the target journal of a journal migration, so that the migration can write while entities
+ * cannot.
+ *
+ * <p>The migration closes the target's partitions, because entities would otherwise recover from a
+ * partly copied history. This wrapper marks each append so that the leader accepts it anyway, even
+ * if the entity was purged (erased) earlier.
+ */
 public record MigrationJournalPartitions(JournalPartitions streams) implements JournalPartitions {
-  /** While a partition has this hold, it accepts no recovery, and only a migration's appends. */
+  /**
+   * The name of the compaction limit that marks a partition as closed. While it exists, the
+   * partition accepts no recovery, and only a migration's appends.
+   */
   public static final String HOLD = "migration";
 
   public static final long SINCE = Long.MAX_VALUE;

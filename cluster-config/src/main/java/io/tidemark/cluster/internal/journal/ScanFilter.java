@@ -4,7 +4,9 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Selects the records that have one of the terms, within an inclusive range of slices.
+ * Selects the journal records that a {@link ScanRequest} returns. A record must match at least one
+ * of the keys in {@code terms}, such as a tag or an entity type, and its entity must be within the
+ * inclusive range of Akka Persistence slices.
  *
  * @param needsValues if false, a scan may leave the values out
  */

@@ -8,7 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The answer to a scan.
+ * One page of matching journal records, in response to a {@link ScanRequest}, with the position at
+ * which the next request continues.
  *
  * @param diverges whether the scan's position is not in this log's history
  * @param isCut whether it ends early because of its size

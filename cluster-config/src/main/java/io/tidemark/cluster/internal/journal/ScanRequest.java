@@ -5,7 +5,9 @@ import io.tidemark.internal.stream.FieldWriter;
 import java.nio.ByteBuffer;
 
 /**
- * A query for the next records of a partition that match a filter.
+ * Asks a replica of the replicated journal for the next records of its partition that match a
+ * filter, in log order. Queries across entities, such as {@code eventsByTag} and {@code
+ * eventsBySlices}, are a series of these requests.
  *
  * @param until the offset at which it ends
  * @param maxBytes size of the page, which its first record may exceed. With 0, the replica only
@@ -21,7 +23,9 @@ public record ScanRequest(ScanFilter filter, LogPosition from, long until, int m
     return new ScanRequest(ScanFilter.of(IndexKey.entity(id)), LogPosition.START, 0, 0);
   }
 
-  /** No key of a stream begins with a zero. */
+  /**
+   * Distinguishes a scan from a query for a stream's head, whose key never begins with a zero byte.
+   */
   public static boolean isScan(ByteBuffer query) {
     return query.hasRemaining() && query.get(query.position()) == 0;
   }

@@ -12,7 +12,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A record of an entity, as a scan finds it.
+ * One result of a {@link ScanRequest}: a record of the replicated journal, with the entity that it
+ * belongs to and its place in the log. It can also report that the entity was purged, that is,
+ * completely erased.
  *
  * @param link has the number 0 for a purge
  * @param value an encoded {@link JournalRecord}, or empty. The purge of a state has its deletion
@@ -90,13 +92,17 @@ public record ScannedRecord(
     return OBJECT_BYTES + 3 * id.persistenceId().length() + value.remaining();
   }
 
-  /** May have a term twice. A part that counts only with a later record has none. */
+  /**
+   * Returns the keys under which queries find this record, possibly with duplicates. Chunks of an
+   * incomplete snapshot or large value have none.
+   */
   public List<IndexKey> terms() {
     JournalRecord content;
     try {
       content = content();
     } catch (IllegalArgumentException e) {
-      // Leaders accept any value, so it must not fail a replica. It fails the entity's readers.
+      // The leader does not validate values, so a malformed one must not crash every replica. Only
+      // the readers of this entity fail.
       content = null;
     }
     if (content instanceof JournalRecord.LargeValuePart

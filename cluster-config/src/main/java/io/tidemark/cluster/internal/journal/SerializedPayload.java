@@ -5,7 +5,10 @@ import io.tidemark.internal.stream.FieldWriter;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** An object of the application, as one of Akka's serializers wrote it. */
+/**
+ * An application's event, snapshot or state in serialized form, with the ID and manifest that Akka
+ * needs to deserialize it.
+ */
 public record SerializedPayload(int serializerId, String manifest, ByteBuffer bytes) {
   public static void write(FieldWriter out, SerializedPayload it) {
     out.number(it.serializerId).text(it.manifest).bytes(it.bytes);

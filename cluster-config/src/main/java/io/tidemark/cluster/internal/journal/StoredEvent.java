@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * An event of an entity.
+ * One event of a persistent entity as the replicated journal stores it, corresponding to Akka's
+ * {@code PersistentRepr}.
  *
  * @param timestamp ms since the epoch, on the writer's clock
  * @param writer Akka's ID of the actor's incarnation

@@ -4,7 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
 
-/** One of an entity's streams. All of them are in the same partition. */
+/**
+ * Identifies a stream in the replicated journal, that is, the sequence of records that holds one
+ * entity's events, its snapshots or its durable state. The records of a stream share a key, such as
+ * {@code events/Cart|42}. All streams of an entity are in the same partition.
+ */
 public record StreamId(Kind kind, String persistenceId) {
   public static final int SLICES = 1_024;
 

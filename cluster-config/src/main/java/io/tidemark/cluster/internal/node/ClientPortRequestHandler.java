@@ -40,8 +40,9 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Passes the requests of the client port to the {@link BrokerApi}, within limits that a client
- * cannot raise.
+ * Passes the requests of Tidemark clients outside of the Akka cluster to this node's {@link
+ * BrokerApi}. Because these clients are not trusted, it caps fetch sizes, wait times, and the size
+ * and number of requests to the controller.
  */
 final class ClientPortRequestHandler implements ClientRequestHandler {
   /** The request goes on to the controller, and must fit into Artery's default frame. */
@@ -160,7 +161,10 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
         .collect(Collectors.toMap(TopicImage::name, TopicImage::id));
   }
 
-  /** Only assigned replicas, because the question would start any other one. */
+  /**
+   * Describes only replicas that are assigned to this broker, because Cluster Sharding would start
+   * an actor for any other partition that a client names.
+   */
   private void describe(Caller caller, PartitionId partition, Consumer<Object> answer) {
     Described none =
         Described.offline(

@@ -24,26 +24,30 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** A node's ports for clients: Tidemark's own, and that for Kafka's clients if it is on. */
+/**
+ * Opens a node's port for Tidemark clients and, if enabled, its port for Kafka clients. Both share
+ * the same quotas. The ports are bound early, so that the broker can register their numbers, but
+ * handle requests only after {@link #serve}.
+ */
 final class ClientPorts {
   private final Config config;
-  private final FatalFailureMonitor supervisor;
+  private final FatalFailureMonitor failureMonitor;
   private final BackgroundFailures failures;
   private final ClientQuotas quotas;
   private final MemoryBudget memory;
   private final ConnectionsExtension connections;
-  private final PortListener own;
+  private final PortListener nativePort;
   private final Optional<ClientPort> kafka;
 
   /** Listens, but answers nothing yet. */
   ClientPorts(ActorSystem<?> system) {
     this.config = system.settings().config();
-    this.supervisor = FatalFailureMonitor.get(system);
+    this.failureMonitor = FatalFailureMonitor.get(system);
     this.failures = BackgroundFailures.get(system);
     this.memory = MemoryBudgetExtension.of(system);
     this.quotas = new ClientQuotas(config);
     this.connections = ConnectionsExtension.get(system);
-    this.own = connections.listen(PortKind.CLIENT);
+    this.nativePort = connections.listen(PortKind.CLIENT);
     this.kafka =
         ServiceLoader.load(ClientPort.Provider.class, ClientPorts.class.getClassLoader()).stream()
             .flatMap(it -> it.get().open(config).stream())
@@ -56,7 +60,7 @@ final class ClientPorts {
   }
 
   int port() {
-    return own.number();
+    return nativePort.number();
   }
 
   /** Empty when there is no such port. */
@@ -76,12 +80,12 @@ final class ClientPorts {
                 new ResponseDispatchingBroker(thread::execute, broker),
                 quotas,
                 maxFetchBytes);
-    ready.thenRun(() -> connections.serveClients(own, requests));
+    ready.thenRun(() -> connections.serveClients(nativePort, requests));
     Consumer<String> keysFailed =
         it -> failures.reportBriefly("Reading the changed files of tidemark.kafka.tls", it);
     kafka.ifPresent(
         it ->
             ready.thenRun(
-                it.prepare(brokerId, broker, quotas, memory, supervisor::start, keysFailed)));
+                it.prepare(brokerId, broker, quotas, memory, failureMonitor::start, keysFailed)));
   }
 }

@@ -16,15 +16,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's orderly end: it hands its leaderships over, if a controller can do that. Ends well
- * within the time of a shutdown phase.
+ * Asks the controller to move a stopping node's partition leaderships to other nodes, so that
+ * clients need not wait for failure detection.
+ *
+ * <p>It runs as a task of Akka's coordinated shutdown. It stops waiting shortly before that phase
+ * times out, or as soon as too few voters remain to elect a controller.
  */
 final class ControlledShutdown {
   private static final Logger LOG = LoggerFactory.getLogger(ControlledShutdown.class);
-  private static final Duration LOOK = Duration.ofMillis(50);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-  /** How a departure ended. */
-  private enum End {
+  /**
+   * How the wait for the handover ended.
+   */
+  private enum Outcome {
     HANDED_OVER,
     LAST,
     UNANSWERED
@@ -63,37 +68,38 @@ final class ControlledShutdown {
    */
   CompletionStage<Done> run(BooleanSupplier isLast) {
     long since = System.nanoTime();
-    CompletableFuture<End> end = new CompletableFuture<>();
+    CompletableFuture<Outcome> end = new CompletableFuture<>();
     AskPattern.<NodeActor.Command, BrokerActor.Left>ask(
             node, NodeActor.Leave::new, timeout, system.scheduler())
         .whenComplete(
-            (left, failure) -> end.complete(failure == null ? End.HANDED_OVER : End.UNANSWERED));
-    Cancellable looking =
+            (left, failure) -> end.complete(failure == null ? Outcome.HANDED_OVER : Outcome.UNANSWERED));
+    Cancellable polling =
         system
             .scheduler()
             .scheduleAtFixedRate(
                 Duration.ZERO,
-                LOOK,
+                POLL_INTERVAL,
                 () -> {
                   if (isLast.getAsBoolean()) {
-                    end.complete(End.LAST);
+                    end.complete(Outcome.LAST);
                   }
                 },
                 system.executionContext());
     return end.thenApply(
-        how -> {
-          looking.cancel();
+        outcome -> {
+          polling.cancel();
           boolean waited = System.nanoTime() - since >= timeout.toNanos();
-          if (how == End.LAST) {
+          if (outcome == Outcome.LAST) {
             LOG.info("Node {} stops; most voters have already stopped", brokerId);
-          } else if (how == End.UNANSWERED && waited) {
+          } else if (outcome == Outcome.UNANSWERED && waited) {
             LOG.warn(
                 "Node {} stops without handing over its partitions: no controller answered within"
                     + " {} s. The others take over when they notice",
                 brokerId,
                 timeout.toSeconds());
-          } else if (how == End.UNANSWERED) {
-            // As the actor system does that is terminated without order.
+          } else if (outcome == Outcome.UNANSWERED) {
+            // The request failed before its timeout, as when the actor system is terminated
+            // abruptly.
             LOG.info("Node {} has ended without handing over its partitions", brokerId);
           }
           return Done.getInstance();

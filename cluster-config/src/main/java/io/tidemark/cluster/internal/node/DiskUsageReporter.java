@@ -9,7 +9,11 @@ import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.security.Caller;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Tells the controller how full this node's disk is, whenever the metadata says otherwise. */
+/**
+ * Reports to the controller when this node's disk usage crosses a threshold, so that the controller
+ * stops placing replicas here or moves them away. The report is repeated until the cluster metadata
+ * reflects it.
+ */
 final class DiskUsageReporter {
   private final TidemarkSettings settings;
   private final LocalStorage storage;

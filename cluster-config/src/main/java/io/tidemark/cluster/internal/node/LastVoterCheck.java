@@ -5,7 +5,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 
-/** Decides whether a stopping node can still hand over its partitions. A pure core. */
+/**
+ * Detects that so many voters of the controller quorum have stopped that no controller can take
+ * over a stopping node's leaderships. When a whole cluster shuts down, this saves the last nodes
+ * from waiting for a timeout in {@link ControlledShutdown}.
+ */
 final class LastVoterCheck {
   private LastVoterCheck() {}
 

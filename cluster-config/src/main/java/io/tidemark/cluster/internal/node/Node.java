@@ -68,8 +68,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Builds the parts of a node and connects them. Applications see it through {@code Tidemark};
- * Tidemark's own modules use it directly.
+ * The Akka extension that starts a Tidemark node in an actor system. It validates the settings,
+ * opens the storage and the ports, starts the broker and the member of the controller quorum, and
+ * passes new metadata to the parts that depend on it.
+ *
+ * <p>Applications use it through {@code Tidemark}, while Tidemark's own modules use it directly.
  */
 public final class Node implements Extension {
   /** For heartbeats, leases and the quorum: an application may block the default dispatcher. */
@@ -89,16 +92,16 @@ public final class Node implements Extension {
 
   private final ActorSystem<?> system;
   private final TidemarkSettings settings;
-  private final FatalFailureMonitor supervisor;
+  private final FatalFailureMonitor failureMonitor;
   private final LocalStorage storage;
   private final DiskUsageReporter disk;
   private final NodeDirectory directory;
   private final UUID incarnation;
   private final String address;
-  private final NodeMetadataCache view;
+  private final NodeMetadataCache metadataCache;
   private final RequestGate gate;
   private final NodeReplicas replicas;
-  private final PeerCrashDetector liveness;
+  private final PeerCrashDetector crashDetector;
   private final ClientPorts clientPorts;
   private final ActorRef<NodeActor.Command> actor;
   private final TidemarkClient client;
@@ -113,7 +116,7 @@ public final class Node implements Extension {
   private final AtomicBoolean startAccepted = new AtomicBoolean();
 
   /** Only the broker's actor uses it. Null before the first metadata. */
-  private RuntimeSettings applied;
+  private RuntimeSettings appliedSettings;
 
   /** Only for {@code Tidemark.get}, which ends the actor system when the start fails. */
   public static Node start(ActorSystem<?> system) {
@@ -142,9 +145,9 @@ public final class Node implements Extension {
     settings.warnings().forEach(LOG::warn);
     SecuritySettings security = SecuritySettings.from(system.settings().config());
     security.checkExposure(system.settings().config()).forEach(LOG::warn);
-    this.supervisor = FatalFailureMonitor.get(system);
-    supervisor.endsWhen(this::isLeaving);
-    SlowLifecycleLogger waits =
+    this.failureMonitor = FatalFailureMonitor.get(system);
+    failureMonitor.endsWhen(this::isLeaving);
+    SlowLifecycleLogger lifecycleLogger =
         new SlowLifecycleLogger(system, settings.brokerId(), Duration.ofSeconds(10));
     this.storage = LocalStorage.get(system);
     this.disk = new DiskUsageReporter(settings, storage);
@@ -163,11 +166,11 @@ public final class Node implements Extension {
         StartupIdentity.check(settings, address, storage.directory().identity(), false));
     ClusterClock.get(system)
         .lastRanAt(storage.directory().recordedTime().orElseGet(System::currentTimeMillis));
-    this.view = new NodeMetadataCache(settings.brokerId(), incarnation);
-    this.gate = new RequestGate(new AclAuthorizer(security, view::image), view::topicOf);
-    this.replicas = new NodeReplicas(system, settings, storage, view, gate);
+    this.metadataCache = new NodeMetadataCache(settings.brokerId(), incarnation);
+    this.gate = new RequestGate(new AclAuthorizer(security, metadataCache::image), metadataCache::topicOf);
+    this.replicas = new NodeReplicas(system, settings, storage, metadataCache, gate);
     LimitingProxies.forArtery(system);
-    this.liveness =
+    this.crashDetector =
         new PeerCrashDetector(ConnectionsExtension.get(system), this::resolve, this::peerDied);
     DataChannels.get(system).listen(replicas.peers()::received);
     this.clientPorts = new ClientPorts(system);
@@ -187,7 +190,7 @@ public final class Node implements Extension {
             system,
             message -> actor.tell(new NodeActor.ToBroker(message)),
             replicas.running(),
-            view::image,
+            metadataCache::image,
             gate);
     this.standbys =
         new StandbyHost(
@@ -200,9 +203,9 @@ public final class Node implements Extension {
                 broker,
                 replicas.running(),
                 replicas.peers()));
-    view.observe(standbys);
+    metadataCache.observe(standbys);
     this.journals = new NodeJournalRegistry(system, settings, broker, standbys, registered);
-    view.observe(journals);
+    metadataCache.observe(journals);
     // Until it has registered, this node may have no ACLs, or old ones.
     clientPorts.serve(
         settings.brokerId(),
@@ -223,7 +226,7 @@ public final class Node implements Extension {
                 new ControlledShutdown(system, actor, settings.brokerId())
                     .run(this::isLastOfVoters)
                     .whenComplete((done, failure) -> replicas.stopStarting()));
-    waits.startWaitsFor(this::awaitedForStart);
+    lifecycleLogger.startWaitsFor(this::awaitedForStart);
   }
 
   /** Producers, readers and topics. */
@@ -272,18 +275,21 @@ public final class Node implements Extension {
 
   /** Whether the controller has accepted this node, and the node knows a controller. */
   public boolean isReady() {
-    return view.isReady() && !supervisor.hasFailed();
+    return metadataCache.isReady() && !failureMonitor.hasFailed();
   }
 
   /** Whether this node is meant to vote, but cannot yet, because its directory is new. */
   public boolean awaitsVote() {
-    return view.awaitsVote();
+    return metadataCache.awaitsVote();
   }
 
-  /** Whether this node would know no other node to ask, if its directory were empty. */
+  /**
+   * Returns whether none of the other active brokers is in this node's {@code
+   * tidemark.controller.voters}. The node could then not find its cluster after losing its disk.
+   */
   public boolean hasOutdatedVoters() {
     List<String> others =
-        view.image().activeBrokers().stream()
+        metadataCache.image().activeBrokers().stream()
             .map(RegisteredBroker::address)
             .filter(it -> !it.equals(address))
             .toList();
@@ -292,20 +298,20 @@ public final class Node implements Extension {
 
   /** How many voters run with the directory that has their vote. */
   public long availableVoters() {
-    return view.availableVoters();
+    return metadataCache.availableVoters();
   }
 
   /** Whether this node is in the Akka cluster, and each of its replicas has recovered its log. */
   public boolean runsAllReplicas() {
-    return isMember() && replicas.haveStarted(view.image());
+    return isMember() && replicas.haveStarted(metadataCache.image());
   }
 
   /**
-   * Whether the store is the one with the records that have left this disk. Ask it after {@link
-   * #runsAllReplicas}.
+   * Returns whether the configured object store has the records that tiered storage has removed
+   * from this disk. Call it after {@link #runsAllReplicas}.
    */
   public boolean findsTieredRecords() {
-    return replicas.findTieredRecords(view.image());
+    return replicas.findTieredRecords(metadataCache.image());
   }
 
   private boolean isMember() {
@@ -322,11 +328,11 @@ public final class Node implements Extension {
 
   /** Null when the start is complete. */
   private String awaitedForStart() {
-    if (view.image().backups().isClosed()) {
+    if (metadataCache.image().backups().isClosed()) {
       return "the restore from tidemark.restore.from, which 'tidemark status' shows";
     }
     if (!ready.isDone()) {
-      String controller = view.controllerAddress();
+      String controller = metadataCache.controllerAddress();
       return controller == null
           ? "a controller, which the voters %s must elect".formatted(voterAddresses())
           : "the controller at %s to accept it".formatted(controller);
@@ -339,7 +345,7 @@ public final class Node implements Extension {
 
   /** The addresses of the voters that the quorum has recorded; at first, those of the settings. */
   public List<String> voterAddresses() {
-    List<String> recorded = view.voters();
+    List<String> recorded = metadataCache.voters();
     return recorded.isEmpty() ? settings.voters() : recorded;
   }
 
@@ -348,19 +354,22 @@ public final class Node implements Extension {
     return ready.copy();
   }
 
-  /** Completes when the cluster has a topic, and no rehearsal of a restore holds its work. */
+  /**
+   * Completes when background work such as outboxes may start: the cluster has a topic, and is not
+   * paused for a restore drill.
+   */
   public CompletionStage<Done> whenReleased() {
     return released.copy();
   }
 
   /** Whether this node is the active controller, as far as it knows. Never waits. */
   public boolean isController() {
-    return address.equals(view.controllerAddress());
+    return address.equals(metadataCache.controllerAddress());
   }
 
   /** Whether that {@code host:port} is the active controller's, as far as this node knows. */
   public boolean isController(String hostAndPort) {
-    return hostAndPort.equals(view.controllerAddress());
+    return hostAndPort.equals(metadataCache.controllerAddress());
   }
 
   /** The module {@code entities} writes it. */
@@ -373,7 +382,7 @@ public final class Node implements Extension {
    * incarnation is the {@code longUid} of its actor system.
    */
   public void observe(NodeObserver observer) {
-    view.observe(observer);
+    metadataCache.observe(observer);
   }
 
   /** Forms the controller quorum with this node alone. */
@@ -414,9 +423,9 @@ public final class Node implements Extension {
             ClusterJoinActor.create(
                 new ClusterJoinActor.Node(
                     this::voterAddresses,
-                    view::unfenced,
-                    view::controllerAddress,
-                    () -> view.isRegistered(view.image()),
+                    metadataCache::unfenced,
+                    metadataCache::controllerAddress,
+                    () -> metadataCache.isRegistered(metadataCache.image()),
                     restartNode))),
         ClusterJoinActor.NAME,
         OWN_THREADS);
@@ -433,7 +442,7 @@ public final class Node implements Extension {
     if (actor != null) {
       actor.tell(new NodeActor.PeerDied(brokerId, ended));
     }
-    view.processEnded(ended);
+    metadataCache.processEnded(ended);
   }
 
   private BrokerActor.Setup brokerSetup(List<PartitionId> lost) {
@@ -444,7 +453,7 @@ public final class Node implements Extension {
             storage.directory().directoryId(),
             storage.directory().identity().clusterId().orElse(null),
             address,
-            liveness.port(),
+            crashDetector.port(),
             settings.rack(),
             settings.maxMessageBytes(),
             storage.replicasAreComplete(),
@@ -480,7 +489,7 @@ public final class Node implements Extension {
 
   private void wasRefused(BrokerEffect.RegistrationRejected refused) {
     if (refused.error() == ErrorCode.UNSUPPORTED_VERSION) {
-      supervisor.fail(NodeFailure.Reason.UNSUPPORTED_FEATURE_LEVEL, refused.reason());
+      failureMonitor.fail(NodeFailure.Reason.UNSUPPORTED_FEATURE_LEVEL, refused.reason());
     } else if (refused.error() == ErrorCode.FENCED_INSTANCE_ID) {
       directory.idIsTaken(refused.reason());
     } else {
@@ -489,13 +498,13 @@ public final class Node implements Extension {
   }
 
   private void imageChanged(MetadataImage newer) {
-    if (!newer.settings().equals(applied)) {
-      applied = newer.settings();
-      replicas.limitBy(applied);
-      clientPorts.limitBy(applied);
+    if (!newer.settings().equals(appliedSettings)) {
+      appliedSettings = newer.settings();
+      replicas.limitBy(appliedSettings);
+      clientPorts.limitBy(appliedSettings);
     }
-    view.imageChanged(newer);
-    if (view.isRegistered(newer) && !startAccepted.getAndSet(true)) {
+    metadataCache.imageChanged(newer);
+    if (metadataCache.isRegistered(newer) && !startAccepted.getAndSet(true)) {
       if (settings.restore().exists() && !newer.backups().isClosed()) {
         LOG.info("Node {} ignores tidemark.restore.from, because its cluster has data", brokerId());
       }
@@ -505,20 +514,20 @@ public final class Node implements Extension {
           .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))
           .execute(() -> acceptStart(newer.clusterId()));
     }
-    if (view.isRegistered(newer)) {
+    if (metadataCache.isRegistered(newer)) {
       directory.record(newer.versions().level());
       directory.recordTime(ClusterClock.get(system).believedMs());
     }
     // Before its registration, a node of a fork still reads the original's metadata.
     if (!released.isDone()
-        && view.isRegistered(newer)
+        && metadataCache.isRegistered(newer)
         && !newer.topicsById().isEmpty()
         && !newer.backups().holdsWork()) {
       released.completeAsync(Done::getInstance, system.executionContext());
     }
-    liveness.watch(view.peersIn(newer));
+    crashDetector.watch(metadataCache.peersIn(newer));
     // Null while the constructor runs.
-    if (broker != null && view.isRegistered(newer)) {
+    if (broker != null && metadataCache.isRegistered(newer)) {
       disk.compareWith(newer, broker);
     }
     replicas.peers().connectToOthers(settings.brokerId());
@@ -526,7 +535,7 @@ public final class Node implements Extension {
   }
 
   private void controllerMoved(String controller) {
-    view.controllerMoved(controller);
+    metadataCache.controllerMoved(controller);
     reportReady();
   }
 
@@ -552,7 +561,10 @@ public final class Node implements Extension {
     }
   }
 
-  /** The setting may name only one voter, or those of long ago. It counts only for late voters. */
+  /**
+   * Returns how many voters the quorum should have. The setting may be incomplete or outdated, so
+   * it counts only with manual bootstrap, where the listed voters may not have joined yet.
+   */
   private int expectedVoters() {
     boolean hasLateVoters = settings.bootstrap() == QuorumMember.Bootstrap.MANUAL;
     return Math.max(voterAddresses().size(), hasLateVoters ? settings.voters().size() : 0);
@@ -562,8 +574,8 @@ public final class Node implements Extension {
     return LastVoterCheck.isLast(
         address,
         voterAddresses(),
-        view.controllerAddress(),
-        view.image().brokers().values(),
-        liveness.dead());
+        metadataCache.controllerAddress(),
+        metadataCache.image().brokers().values(),
+        crashDetector.dead());
   }
 }

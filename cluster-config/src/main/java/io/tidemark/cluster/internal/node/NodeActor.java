@@ -22,7 +22,10 @@ import io.tidemark.internal.wire.ReplicaMessage;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** The parent of a node's Tidemark actors: its broker, and its member of the controller quorum. */
+/**
+ * The parent of a node's broker actor and of its member of the controller quorum. A failure of the
+ * broker fails the whole node, whereas the quorum member is first restarted with a backoff.
+ */
 final class NodeActor extends AbstractBehavior<NodeActor.Command> {
 
   sealed interface Command {}
@@ -129,20 +132,20 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
    * Its log is damaged, and may be readable later. The member itself retries after other failures.
    */
   private Behavior<Command> onControllerTerminated(Terminated terminated) {
-    FatalFailureMonitor supervisor = FatalFailureMonitor.get(getContext().getSystem());
+    FatalFailureMonitor failureMonitor = FatalFailureMonitor.get(getContext().getSystem());
     Throwable cause =
         terminated instanceof ChildFailed failed
             ? failed.getCause()
             : new IllegalStateException(
                 "it stops after each restart; see the errors before this one");
     if (cause instanceof UnsupportedFeatureLevelException) {
-      supervisor.fail(NodeFailure.Reason.UNSUPPORTED_FEATURE_LEVEL, cause.getMessage());
+      failureMonitor.fail(NodeFailure.Reason.UNSUPPORTED_FEATURE_LEVEL, cause.getMessage());
     } else {
       restarts
           .pauseAfterFailure(System.nanoTime())
           .ifPresentOrElse(
               pause -> timers.startSingleTimer(new RestartController(), pause),
-              () -> supervisor.failed("member of the controller quorum", cause));
+              () -> failureMonitor.failed("member of the controller quorum", cause));
     }
     return this;
   }

@@ -14,19 +14,13 @@ import scala.PartialFunction;
 import scala.runtime.BoxedUnit;
 
 /**
- * Replaces Akka's {@code Slf4jLogger}. It lowers these warnings to DEBUG, because they are
- * expected:
+ * Replaces Akka's {@code Slf4jLogger} to log warnings that are normal in a Tidemark cluster at
+ * DEBUG level, so that they do not hide real problems.
  *
- * <ul>
- *   <li>A connection to another node was closed or refused. Other log lines still report a node
- *       that is down.
- *   <li>A step of the shutdown timed out while no other member is up.
- *   <li>A client's actor system is not a member of the cluster.
- *   <li>A node that has ended did not confirm its last messages.
- *   <li>This node ends, and quarantines another one that did not confirm its last system messages.
- *       Nodes that stop at the same time do that.
- *   <li>Another node calls this one by a wrong address, and that was logged less than a minute ago.
- * </ul>
+ * <p>These are warnings about closed or refused connections, about clients that are not cluster
+ * members, and about timeouts and unconfirmed messages while nodes shut down. Other log lines still
+ * report a node that is down. A warning that a peer uses a wrong address for this node is let
+ * through once a minute.
  */
 public final class NodeLogger extends Slf4jLogger {
   private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);

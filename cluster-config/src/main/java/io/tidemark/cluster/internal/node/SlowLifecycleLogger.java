@@ -36,9 +36,9 @@ final class SlowLifecycleLogger {
           CoordinatedShutdown.PhaseActorSystemTerminate(),
           "its actors to stop and its files to close");
 
-  private final FatalFailureMonitor supervisor;
+  private final FatalFailureMonitor failureMonitor;
   private final int brokerId;
-  private final Duration first;
+  private final Duration initialDelay;
   private final CountDownLatch terminated = new CountDownLatch(1);
   private final AtomicBoolean isStopping = new AtomicBoolean();
   private volatile Supplier<String> start =
@@ -48,10 +48,10 @@ final class SlowLifecycleLogger {
   /**
    * @param first the time until the first line
    */
-  SlowLifecycleLogger(ActorSystem<?> system, int brokerId, Duration first) {
-    this.supervisor = FatalFailureMonitor.get(system);
+  SlowLifecycleLogger(ActorSystem<?> system, int brokerId, Duration initialDelay) {
+    this.failureMonitor = FatalFailureMonitor.get(system);
     this.brokerId = brokerId;
-    this.first = first;
+    this.initialDelay = initialDelay;
     system.getWhenTerminated().thenRun(terminated::countDown);
     CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
     PHASES.forEach((phase, what) -> shutdown.addTask(phase, "tidemark-log", () -> stopping(what)));
@@ -74,12 +74,12 @@ final class SlowLifecycleLogger {
   }
 
   private void follow(String activity, Supplier<String> awaited) {
-    supervisor.start("tidemark-" + activity, () -> logUntilDone(activity, awaited));
+    failureMonitor.start("tidemark-" + activity, () -> logUntilDone(activity, awaited));
   }
 
   private void logUntilDone(String activity, Supplier<String> awaited) {
     long since = System.nanoTime();
-    Backoff silence = new Backoff(first.toNanos(), LONGEST_SILENCE_NANOS);
+    Backoff silence = new Backoff(initialDelay.toNanos(), LONGEST_SILENCE_NANOS);
     try {
       while (!terminated.await(silence.next(), TimeUnit.NANOSECONDS)) {
         String what = awaited.get();

@@ -18,11 +18,14 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Places each broker's replicas on the node that has their disk. A shard is one run of a broker:
- * {@code <broker>:<uid of its Akka system>}. The metadata says on which node the broker runs. While
- * it does not run, the shard has no place. On another node, its replicas would be empty.
+ * Makes Akka Cluster Sharding place each broker's replica actors on that broker's own node, because
+ * their files exist only there.
  *
- * <p>It implements Scala's trait, because the methods of the base class for Java differ by version.
+ * <p>There is one shard per broker process, named {@code <broker>:<uid of its Akka system>}. It is
+ * never rebalanced, and stays unallocated while the process is not running.
+ *
+ * <p>This class implements the Scala trait, because the methods of the Java base class differ
+ * between versions.
  */
 public final class BrokerShardAllocationStrategy
     implements ShardCoordinator.ShardAllocationStrategy {

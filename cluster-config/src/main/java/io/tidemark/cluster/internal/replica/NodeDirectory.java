@@ -28,7 +28,13 @@ import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Changes the identity of the node's directory when its quorum member or the metadata asks for it.
+ * Keeps the identity that is stored in a node's data directory up to date, on behalf of the node's
+ * member of the controller quorum. Writes run on a blocking dispatcher, so that they do not delay
+ * elections or heartbeats.
+ *
+ * <p>It records the quorum's generation, which each forced recovery raises, as well as the feature
+ * level and the last known time. It gives an outdated directory a new ID, so that the cluster no
+ * longer relies on its contents, and it fails a node whose broker ID is already in use.
  */
 public final class NodeDirectory implements QuorumMemberDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
@@ -70,7 +76,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
 
   @Override
   public void adopt(long newer) {
-    alone(
+    writeUnlessBusy(
         writing,
         () -> {
           try {
@@ -87,10 +93,13 @@ public final class NodeDirectory implements QuorumMemberDirectory {
         });
   }
 
-  /** It ends the system as the split-brain resolver does, because applications restart it then. */
+  /**
+   * Gives the directory a new ID and shuts the actor system down. The shutdown reason is that of a
+   * downed node, because applications already restart in that case.
+   */
   @Override
   public void renew(long newer, String reason) {
-    alone(
+    writeUnlessBusy(
         writing,
         () -> {
           LOG.warn(
@@ -116,7 +125,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
   public void refuse(long rival, String reason) {
     BackgroundFailures.get(system).reportBriefly("A forced recovery", reason);
     if (rival > refusedGeneration()) {
-      alone(
+      writeUnlessBusy(
           writing,
           () -> {
             try {
@@ -152,7 +161,10 @@ public final class NodeDirectory implements QuorumMemberDirectory {
     }
   }
 
-  /** Without the mark, a supervisor would restart this node until the owner of its ID is down. */
+  /**
+   * Fails the node and leaves a marker file. Without the file, a process supervisor would keep
+   * restarting the node, and it would take over the broker ID as soon as the real owner was down.
+   */
   private void stayOutUnlessAccepted(String reason) {
     if (clusterId() == null) {
       try {
@@ -165,15 +177,18 @@ public final class NodeDirectory implements QuorumMemberDirectory {
   }
 
   public void requireNoDuplicate() {
-    Path mark = directory.path().resolve(DUPLICATE);
-    if (clusterId() == null && Files.exists(mark)) {
+    Path markerFile = directory.path().resolve(DUPLICATE);
+    if (clusterId() == null && Files.exists(markerFile)) {
       throw new IllegalStateException(
           "Another node was running with this tidemark.broker.id. Give this node a new ID and an empty directory. If it replaces the other one, stop that, and delete "
-              + mark);
+              + markerFile);
     }
   }
 
-  /** The only voter has no controller that could give its vote back. */
+  /**
+   * Reports a failure if this node is the only voter but its directory ID has changed. No
+   * controller can then be elected to make it a voter again.
+   */
   void checkVote(List<Voter> voters, int self) {
     String work = "The election of a controller";
     if (voters.size() == 1
@@ -191,7 +206,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
   /** Stores a higher level. Call it for each new image, which repeats a write that has failed. */
   public void record(FeatureLevel level) {
     if (level.number() > directory.identity().level().number()) {
-      alone(
+      writeUnlessBusy(
           writingLevel,
           () -> {
             try {
@@ -208,10 +223,13 @@ public final class NodeDirectory implements QuorumMemberDirectory {
     }
   }
 
-  /** Stores the believed time now and then, so that a doubt about the clock outlasts a restart. */
+  /**
+   * Periodically stores the time that the node trusts, so that a wrong clock is still noticed after
+   * a restart.
+   */
   public void recordTime(long ms) {
     if (Math.abs(ms - recordedMs) > TIME_STEP_MS) {
-      alone(
+      writeUnlessBusy(
           writingTime,
           () -> {
             try {
@@ -226,7 +244,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
   }
 
   /** Skips the write while another one runs. The message that caused it comes again. */
-  private void alone(AtomicBoolean running, Runnable write) {
+  private void writeUnlessBusy(AtomicBoolean running, Runnable write) {
     if (running.compareAndSet(false, true)) {
       blocking().execute(write);
     }

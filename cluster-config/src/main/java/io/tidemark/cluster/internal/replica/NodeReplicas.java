@@ -31,7 +31,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Starts and finds the replicas of a node: those of partitions, and its member of the quorum. */
+/**
+ * Sets up a node's partition replicas and its member of the controller quorum, and gives them the
+ * resources that they share: storage, the cache of recent records, replication throttles and the
+ * object store. It also delivers the broker's messages to replicas, which starts them on demand.
+ */
 public final class NodeReplicas {
   private static final String QUORUM_JOURNAL = "tidemark.journal.quorum";
   private static final String SNAPSHOTS = "tidemark.log-snapshot-store";
@@ -39,7 +43,7 @@ public final class NodeReplicas {
   private final ActorSystem<?> system;
   private final TidemarkSettings settings;
   private final LocalStorage storage;
-  private final NodeMetadataCache view;
+  private final NodeMetadataCache metadataCache;
   private final RequestGate gate;
   private final LogTailCache.Budget cache;
   private final ReplicationThrottle throttle;
@@ -57,15 +61,15 @@ public final class NodeReplicas {
       ActorSystem<?> system,
       TidemarkSettings settings,
       LocalStorage storage,
-      NodeMetadataCache view,
+      NodeMetadataCache metadataCache,
       RequestGate gate) {
     this.system = system;
     this.settings = settings;
     this.storage = storage;
-    this.view = view;
+    this.metadataCache = metadataCache;
     this.gate = gate;
-    this.peers = new PeerRequestRouter(DataChannels.get(system), running, view::image, gate);
-    ObjectStoreConnector store = new ObjectStoreConnector(system, settings, view);
+    this.peers = new PeerRequestRouter(DataChannels.get(system), running, metadataCache::image, gate);
+    ObjectStoreConnector store = new ObjectStoreConnector(system, settings, metadataCache);
     this.archive = store.archive();
     this.tiered = store.tiered();
     this.cache = new LogTailCache.Budget(MemoryBudgetExtension.of(system));
@@ -154,23 +158,23 @@ public final class NodeReplicas {
             system.classicSystem().dispatchers().lookup("tidemark.read-ahead-dispatcher"));
     system.getWhenTerminated().thenRun(stores::close);
     BackupActor.Setup backups =
-        new BackupActor.Setup(settings.backup(), stores, peers, view.process());
+        new BackupActor.Setup(settings.backup(), stores, peers, metadataCache.process());
     PartitionReplica.NodeContext replicas =
         new PartitionReplica.NodeContext(
             settings.brokerId(),
             settings.replication(),
             throttle,
-            place(settings.journal()),
+            storageContext(settings.journal()),
             peers,
             running,
             broker,
-            partition -> view.image().nameOf(partition),
+            partition -> metadataCache.image().nameOf(partition),
             gate,
             archive,
             stores);
     shards =
         ReplicaSharding.start(
-            system, view::image, partition -> PartitionReplica.create(replicas, partition));
+            system, metadataCache::image, partition -> PartitionReplica.create(replicas, partition));
     UUID directoryId = storage.directory().directoryId();
     return ControllerReplica.create(
         new ControllerReplica.Setup(
@@ -178,17 +182,17 @@ public final class NodeReplicas {
                 settings.brokerId(), directoryId, address, settings.voters(), settings.bootstrap()),
             settings.quorum(),
             settings.controller(),
-            place(QUORUM_JOURNAL),
+            storageContext(QUORUM_JOURNAL),
             directory,
             broker,
             (voters, image) -> {
-              view.votersChanged(voters, image, directoryId);
+              metadataCache.votersChanged(voters, image, directoryId);
               directory.checkVote(voters, settings.brokerId());
             },
             controller -> BackupActor.create(backups, controller)));
   }
 
-  private LogAccess.StorageContext place(String journal) {
+  private LogAccess.StorageContext storageContext(String journal) {
     return new LogAccess.StorageContext(
         journal, SNAPSHOTS, storage.eventReader(), cache, storage::diskFull, storage::freeBytes);
   }

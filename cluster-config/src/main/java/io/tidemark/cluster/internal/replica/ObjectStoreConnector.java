@@ -20,7 +20,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Opens a node's object store, and keeps checking that the node agrees with the others on it. */
+/**
+ * Opens the object store that a node uses for backups and tiered storage.
+ *
+ * <p>It wraps the store with checks that all nodes see the same store, and that a clone of the
+ * cluster cannot write to it. It also reports a failure if only one of this node and the controller
+ * has a {@code tidemark.backup.url}, because backups would then be incomplete or missing.
+ */
 final class ObjectStoreConnector implements FencedObjectStore.Host {
   private static final Duration INTERVAL = Duration.ofSeconds(2);
   private static final String WORK = "The backup";
@@ -30,7 +36,7 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
 
   private final ActorSystem<?> system;
   private final TidemarkSettings settings;
-  private final NodeMetadataCache view;
+  private final NodeMetadataCache metadataCache;
   private final TieredRecordsCheck tiered;
 
   /** All three are null without a store. */
@@ -45,10 +51,10 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
   private volatile boolean differed;
   private volatile long leaseEndsAt = Long.MIN_VALUE;
 
-  ObjectStoreConnector(ActorSystem<?> system, TidemarkSettings settings, NodeMetadataCache view) {
+  ObjectStoreConnector(ActorSystem<?> system, TidemarkSettings settings, NodeMetadataCache metadataCache) {
     this.system = system;
     this.settings = settings;
-    this.view = view;
+    this.metadataCache = metadataCache;
     ObjectStore store =
         settings.archive() == null
             ? null
@@ -104,7 +110,7 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
       archive.announce(this::announce);
     }
     boolean differs =
-        view.isRegistered(image())
+        metadataCache.isRegistered(image())
             && hasStorage(settings.brokerId())
             && image().backups().status().enabled() != (archive != null);
     // A new controller needs a moment to publish its setting.
@@ -134,12 +140,12 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
 
   @Override
   public MetadataImage image() {
-    return view.image();
+    return metadataCache.image();
   }
 
   @Override
   public long process() {
-    return view.process();
+    return metadataCache.process();
   }
 
   @Override

@@ -17,7 +17,11 @@ import io.tidemark.internal.wire.ReplicaMessage;
 import io.tidemark.internal.wire.ReplicaMessage.Ask;
 import java.util.function.Supplier;
 
-/** The requests between this node and the replicas of the cluster, in both directions. */
+/**
+ * Routes replica requests between this node and other brokers. It sends an outgoing request to the
+ * broker's registered address. It passes an incoming request to the local replica of its partition,
+ * or responds with an error if none is running.
+ */
 public record PeerRequestRouter(
     DataChannels channels, LocalReplicas running, Supplier<MetadataImage> image, RequestGate gate)
     implements RemoteReplicas {
@@ -53,8 +57,9 @@ public record PeerRequestRouter(
   }
 
   /**
-   * A node fetches only as its own broker. The leader itself rejects a broker that it does not know
-   * yet, and that follower retries.
+   * Returns whether a follower's fetch comes from another address than that broker has registered.
+   * Such a fetch must be dropped, because it would acknowledge records in the real follower's name.
+   * The leader itself rejects brokers that it does not know yet.
    */
   static boolean isOfOtherBroker(ReplicaRequest<?> request, Address sender, MetadataImage image) {
     if (!(request instanceof FetchRequest fetch) || !fetch.isFromReplica()) {

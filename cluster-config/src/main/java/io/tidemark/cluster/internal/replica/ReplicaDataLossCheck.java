@@ -7,7 +7,11 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds out at a node's start which of its replicas have lost records. */
+/**
+ * Finds the replicas whose logs are missing or incomplete when a node starts. The broker reports
+ * them when it registers, so that the controller does not elect a replica that has lost
+ * acknowledged records.
+ */
 public final class ReplicaDataLossCheck {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaDataLossCheck.class);
 

@@ -20,7 +20,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 
-/** The logs of a node's replicas in its storage directory. Only the broker's actor calls it. */
+/**
+ * Performs the broker actor's file operations on replica logs: repairing damaged ranges, reading
+ * batches for another replica's repair, and quarantining or deleting logs. These run on a blocking
+ * dispatcher, so that a slow disk does not delay the broker's heartbeats.
+ */
 public final class ReplicaFiles implements LogFileOperations {
   /** Runs work one after the other, so that it leaves threads and the disk to readers. */
   private final class SerialExecutor {
@@ -54,10 +58,13 @@ public final class ReplicaFiles implements LogFileOperations {
   private final int broker;
   private final Executor blocking;
   private final SerialExecutor changes = new SerialExecutor();
-  private final SerialExecutor supplies = new SerialExecutor();
+  private final SerialExecutor readsForPeers = new SerialExecutor();
 
-  /** The mending steps in progress. They read bad sectors, so only their own log waits for them. */
-  private final Map<PartitionId, CompletionStage<?>> steps = new ConcurrentHashMap<>();
+  /**
+   * The repair steps in progress. Reading bad sectors can be very slow, so only operations on the
+   * same log wait for them.
+   */
+  private final Map<PartitionId, CompletionStage<?>> repairSteps = new ConcurrentHashMap<>();
 
   public ReplicaFiles(LocalStorage storage, int broker, Executor blocking) {
     this.storage = storage;
@@ -76,12 +83,12 @@ public final class ReplicaFiles implements LogFileOperations {
         afterStep(partition)
             .thenApplyAsync(
                 none -> storage.repairer().step(idOf(partition), batches, isStopped), blocking);
-    steps.put(partition, step);
-    return step.whenComplete((progress, failure) -> steps.remove(partition, step));
+    repairSteps.put(partition, step);
+    return step.whenComplete((progress, failure) -> repairSteps.remove(partition, step));
   }
 
   private CompletionStage<Void> afterStep(PartitionId partition) {
-    return steps
+    return repairSteps
         .getOrDefault(partition, CompletableFuture.completedFuture(null))
         .handle((progress, failure) -> null);
   }
@@ -93,7 +100,7 @@ public final class ReplicaFiles implements LogFileOperations {
 
   @Override
   public CompletionStage<byte[]> supply(PartitionId partition, MissingRange range, int maxBytes) {
-    return supplies.call(() -> storage.repairer().supply(idOf(partition), range, maxBytes));
+    return readsForPeers.call(() -> storage.repairer().supply(idOf(partition), range, maxBytes));
   }
 
   @Override

@@ -27,10 +27,12 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Partition replicas as sharded entities: the entity {@code <topic id>-<partition>@<broker>:<uid>}
- * in the shard {@code <broker>:<uid>}. The uid is that of the node's Akka system. So a node that
- * restarts after a crash has a new shard. Akka would place the old one only after the split-brain
- * resolver's margin.
+ * Runs a node's partition replicas as entities of Akka Cluster Sharding. The entity {@code <topic
+ * id>-<partition>@<broker>:<uid>} belongs to the shard {@code <broker>:<uid>}.
+ *
+ * <p>The uid is that of the node's actor system, so a node gets a new shard when it restarts.
+ * Reusing the old shard after a crash would delay the replicas until the split brain resolver's
+ * removal margin had passed.
  */
 public final class ReplicaSharding {
   public static final EntityTypeKey<ReplicaMessage> KEY =

@@ -12,17 +12,23 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Keeps a node unready whose store is not the one with its tiered records. So the rollout of a
- * wrong {@code tidemark.backup.url} stops at the first node. Thread-safe.
+ * Keeps a node from reporting ready if its object store lacks the records that tiered storage has
+ * removed from the local disk. A rolling deployment with a wrong {@code tidemark.backup.url} then
+ * stops at the first node. A store that is merely unreachable passes the check. This class is
+ * thread-safe.
  */
 final class TieredRecordsCheck {
   private static final String WORK = "Reading tiered records";
 
-  /** A store that is away delays a start by this much at most. */
+  /**
+   * The longest time by which an unreachable store delays readiness.
+   */
   private static final long TIMEOUT_SECONDS = 10;
 
-  /** A few, because marks of deletions may come first. */
-  private static final int NAMES = 16;
+  /**
+   * How many objects to list. One is not enough, because deletion markers may come first.
+   */
+  private static final int OBJECTS_TO_LIST = 16;
 
   private final ActorSystem<?> system;
   private final ObjectStore store;
@@ -48,12 +54,15 @@ final class TieredRecordsCheck {
       passed =
           CompletableFuture.supplyAsync(() -> check(image, tiered), thread)
               .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-              .exceptionally(away -> true);
+              .exceptionally(unreachable -> true);
     }
     return passed.getNow(false);
   }
 
-  /** One object proves the store. The loss of others must not stop the whole application. */
+  /**
+   * One matching object proves that this is the right store. Requiring all of them would let one
+   * lost object stop the whole application.
+   */
   private boolean check(MetadataImage image, List<ReplicaStatus> tiered) {
     BackgroundFailures failures = BackgroundFailures.get(system);
     if (tiered.isEmpty() || store != null && tiered.stream().anyMatch(it -> isInStore(image, it))) {
@@ -72,7 +81,7 @@ final class TieredRecordsCheck {
   private boolean isInStore(MetadataImage image, ReplicaStatus replica) {
     return new BackupCatalog(store)
             .folder(image.clusterId(), replica.partition())
-            .list(replica.startOffset() + 1, NAMES)
+            .list(replica.startOffset() + 1, OBJECTS_TO_LIST)
             .stream()
             .anyMatch(
                 it -> !it.isDeletionMark() && it.first() < replica.archive().localStartOffset());

@@ -39,22 +39,31 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * One partition of the journal on one replica. A command is a {@link JournalCommand}. A query is a
- * stream's key, and its answer is the head; or it is a {@link ScanRequest}.
+ * The in-memory state of one replica of a replicated journal's partition. It indexes the highest
+ * sequence number and the last offset of each entity's events, snapshots and durable state.
  *
- * <p>Invariant: the index has only committed records, so it is never rewound. The leader checks an
- * append against the writes in flight first, and then against the index.
+ * <p>On the leader, it runs each {@link JournalCommand}, and rejects an append that does not
+ * continue from the expected sequence number. Two instances of an entity therefore cannot
+ * interleave their events. Every replica answers queries, and writes checkpoints so that a restart
+ * need not replay the whole log.
+ *
+ * <p>Invariant: the index contains only committed records, so a failover never has to roll it back.
+ * The leader tracks its uncommitted writes separately, and consults them before the index.
  */
 public final class JournalState implements ReplicatedState {
   /**
-   * The keys of holds begin with it. Their records have a link, whose number is the held offset.
+   * The key prefix of compaction limits. The limit is stored as the number in the record's link
+   * header.
    */
   public static final String HOLDS = "holds/";
 
-  /** No reader needs an old revision, so these streams do not wait for the minimum lag (J18). */
+  /**
+   * The key prefix of durable states. No reader needs an old revision, so compaction may remove it
+   * without waiting for the minimum compaction lag (J18).
+   */
   private static final String STATES = StreamId.Kind.STATE.prefix();
 
-  private static final int MAX_HOLDS = 1_000;
+  private static final int MAX_COMPACTION_LIMITS = 1_000;
   private static final int REPLY_BYTES = 32;
 
   /**
@@ -69,14 +78,17 @@ public final class JournalState implements ReplicatedState {
       Consumer<StreamIndexCheckpoint> writer,
       long checkpointBytes) {}
 
-  /** A record in flight. Each has its own offset, so only the key's last one equals its entry. */
+  /**
+   * A record that the leader has appended but not yet committed. The offset ensures that committing
+   * an earlier record of the same key does not remove this entry.
+   */
   private record Pending(String key, long offset, StreamHead head) {}
 
   private final ReplicatedStateContext host;
   private final Consumer<StreamIndexCheckpoint> writer;
   private final long checkpointBytes;
   private final Map<String, Pending> inFlight = new HashMap<>();
-  private final Map<String, Long> holds = new TreeMap<>();
+  private final Map<String, Long> compactionLimits = new TreeMap<>();
   private final RecentPurges purges = new RecentPurges();
   private final ObsoleteRevisionEstimator oldRevisions = new ObsoleteRevisionEstimator();
   private final StreamIndex index;
@@ -102,7 +114,7 @@ public final class JournalState implements ReplicatedState {
     if (checkpoint != null) {
       FieldReader in = new FieldReader(ByteBuffer.wrap(checkpoint.rest()));
       restored = in.bytes();
-      in.list(it -> holds.put(it.text(), it.number()));
+      in.list(it -> compactionLimits.put(it.text(), it.number()));
       purges.read(in);
       scans.read(in);
     }
@@ -117,7 +129,7 @@ public final class JournalState implements ReplicatedState {
   public void apply(Record record, Object attachment) {
     StreamLinkHeader link = record.value() == null ? null : StreamLinkHeader.in(record.headers());
     if (startsWith(record.key(), HOLDS)) {
-      holds.compute(
+      compactionLimits.compute(
           UTF_8.decode(record.key().duplicate()).toString(),
           (key, old) -> link == null ? null : link.number());
     } else if (link == null) {
@@ -158,8 +170,8 @@ public final class JournalState implements ReplicatedState {
   }
 
   @Override
-  public void lead(ReplicatedStateLog led) {
-    log = led;
+  public void lead(ReplicatedStateLog leaderLog) {
+    log = leaderLog;
   }
 
   @Override
@@ -207,7 +219,7 @@ public final class JournalState implements ReplicatedState {
   }
 
   private boolean isClosed() {
-    return holds.containsKey(HOLDS + MigrationJournalPartitions.HOLD)
+    return compactionLimits.containsKey(HOLDS + MigrationJournalPartitions.HOLD)
         || inFlight.containsKey(HOLDS + MigrationJournalPartitions.HOLD);
   }
 
@@ -256,7 +268,11 @@ public final class JournalState implements ReplicatedState {
     return new Result(true, head).encode();
   }
 
-  /** J13. The snapshot of an unknown writer is too old if the events have not reached it again. */
+  /**
+   * Returns whether the writer recovered before its entity was purged, and would write erased data
+   * back (J13). If the recovery offset is unknown, a snapshot counts as stale when its sequence
+   * number is above that of the entity's current events.
+   */
   private boolean isFromBeforePurge(Append append, StreamId id) {
     if (id == null) {
       return false;
@@ -292,7 +308,7 @@ public final class JournalState implements ReplicatedState {
           "the write has %s bytes, but the leader's limit is %s; make it smaller"
               .formatted(bytes, host.maxBytes()));
     }
-    // Deletions change no number, and let the cleaner free records.
+    // Accept deletions on a full disk, because they let compaction free space.
     boolean freesSpace =
         entries.stream().allMatch(it -> it.number() == 0 && it.keepFrom() != Entry.KEEP_ALL);
     String full = freesSpace ? null : host.diskFull();
@@ -323,23 +339,23 @@ public final class JournalState implements ReplicatedState {
   private ByteBuffer hold(SetCompactionLimit hold) {
     String name = HOLDS + hold.reader();
     Pending pending = inFlight.get(name);
-    long held =
+    long currentLimit =
         pending == null
-            ? holds.getOrDefault(name, SetCompactionLimit.RELEASE)
+            ? compactionLimits.getOrDefault(name, SetCompactionLimit.RELEASE)
             : pending.head().number();
     boolean releases = hold.offset() < 0;
-    if (name.length() > 255 || !releases && held < 0 && holds.size() >= MAX_HOLDS) {
+    if (name.length() > 255 || !releases && currentLimit < 0 && compactionLimits.size() >= MAX_COMPACTION_LIMITS) {
       return Result.failure(
           ErrorCode.INVALID_REQUEST,
-          "allowed are %s outboxes with names of 249 characters; remove one".formatted(MAX_HOLDS));
+          "allowed are %s outboxes with names of 249 characters; remove one".formatted(MAX_COMPACTION_LIMITS));
     }
-    if (releases && held >= 0) {
+    if (releases && currentLimit >= 0) {
       write(name, keyOf(name), null, List.of(), new StreamHead(SetCompactionLimit.RELEASE, -1));
-    } else if (hold.offset() > held) {
+    } else if (hold.offset() > currentLimit) {
       List<Header> link = List.of(new StreamLinkHeader(-1, hold.offset()).header());
       write(name, keyOf(name), ByteBuffer.allocate(0), link, new StreamHead(hold.offset(), -1));
     }
-    return new Result(true, new StreamHead(Math.max(held, hold.offset()), -1)).encode();
+    return new Result(true, new StreamHead(Math.max(currentLimit, hold.offset()), -1)).encode();
   }
 
   private static ByteBuffer keyOf(String name) {
@@ -374,7 +390,7 @@ public final class JournalState implements ReplicatedState {
 
   @Override
   public long compactionLimit(long applied) {
-    return holds.values().stream().reduce(applied, Math::min);
+    return compactionLimits.values().stream().reduce(applied, Math::min);
   }
 
   @Override
@@ -382,11 +398,14 @@ public final class JournalState implements ReplicatedState {
     return oldRevisions.releaseBelow(compactionLimit(host.applied()));
   }
 
-  /** A checkpoint never writes more than the records since the last one did. */
+  /**
+   * Writes a checkpoint when one is due. It waits until the log has grown by at least the size of
+   * the index, which bounds the write amplification.
+   */
   @Override
   public void timePassed() {
     scans.timePassed();
-    indexMemory.report(CapacityLimit.OUTBOXES, (double) holds.size() / MAX_HOLDS);
+    indexMemory.report(CapacityLimit.OUTBOXES, (double) compactionLimits.size() / MAX_COMPACTION_LIMITS);
     if (copyMemory.bytes() > 0
         || bytesSinceCheckpoint < Math.max(checkpointBytes, index.bytes())
         || !host.isCaughtUp()
@@ -394,7 +413,7 @@ public final class JournalState implements ReplicatedState {
       return;
     }
     FieldWriter rest = new FieldWriter().bytes(host.checkpoint());
-    rest.list(holds.entrySet(), (out, it) -> out.text(it.getKey()).number(it.getValue()));
+    rest.list(compactionLimits.entrySet(), (out, it) -> out.text(it.getKey()).number(it.getValue()));
     purges.write(rest);
     scans.write(rest);
     StreamIndexCheckpoint checkpoint = new StreamIndexCheckpoint(index.copy(), rest.toArray());

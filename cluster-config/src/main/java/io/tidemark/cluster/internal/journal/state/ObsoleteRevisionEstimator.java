@@ -1,8 +1,12 @@
 package io.tidemark.cluster.internal.journal.state;
 
 /**
- * Estimates the bytes of replaced durable states. It counts them only when no hold keeps them,
- * because the cleaner starts just one pass for them.
+ * Estimates how many bytes of a journal partition are superseded revisions of durable states, so
+ * that log compaction can start when it is worthwhile.
+ *
+ * <p>A reader such as an outbox can forbid compaction beyond its own offset. Bytes are reported
+ * only once that limit has passed them, because they trigger just one compaction pass, which would
+ * otherwise be unable to remove them.
  */
 final class ObsoleteRevisionEstimator {
   /** The bytes that the records below an offset have replaced. */
@@ -10,7 +14,10 @@ final class ObsoleteRevisionEstimator {
 
   private Count all = new Count(0, 0);
 
-  /** A fixed goal, because under load a hold never reaches the newest record. */
+  /**
+   * The count to report next. It stays fixed until the limit reaches it, because under load the
+   * limit never catches up with the newest record.
+   */
   private Count next = all;
 
   private long released;

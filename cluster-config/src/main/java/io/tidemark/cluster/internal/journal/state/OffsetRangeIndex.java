@@ -9,17 +9,27 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The ranges of offsets in which each term occurs. It never misses a record, but a range may have
- * others, too. It takes about a MiB at most: then it joins the ranges of the most frequent terms,
- * so that rare ones stay exact.
+ * Maps each tag and entity type ({@link IndexKey}) to the offset ranges of a journal partition in
+ * which it occurs, so that queries can skip the rest of the log.
+ *
+ * <p>The index is limited to about 1 MiB. When it is full, it merges neighbouring ranges of the
+ * most frequent keys, so that rare keys stay cheap to find.
+ *
+ * <p>Invariant: every matching record is within a range. Ranges may also contain other records, so
+ * readers must still filter.
  */
 final class OffsetRangeIndex {
-  /** Further terms share as many entries. */
+  /**
+   * How many keys get their own entry. Further keys are hashed into the same number of shared
+   * entries.
+   */
   static final int MAX_TERMS = 2_048;
 
   static final int MAX_RANGES = 32 << 10;
 
-  /** To read over so many records costs no more than to seek. */
+  /**
+   * Ranges this close are merged, because reading the records between them is as cheap as a seek.
+   */
   private static final int LEAST_GAP = 128;
 
   /** The end is exclusive. */
@@ -49,9 +59,9 @@ final class OffsetRangeIndex {
 
   private void shrink() {
     while (ranges > MAX_RANGES / 4 * 3) {
-      int most = terms.values().stream().mapToInt(it -> it.size).max().orElseThrow();
-      terms.replaceAll((key, it) -> it.size > most / 2 ? it.coarser() : it);
-      ranges = terms.values().stream().mapToInt(it -> it.size / 2).sum();
+      int most = terms.values().stream().mapToInt(termRanges -> termRanges.size).max().orElseThrow();
+      terms.replaceAll((key, termRanges) -> termRanges.size > most / 2 ? termRanges.coarser() : termRanges);
+      ranges = terms.values().stream().mapToInt(termRanges -> termRanges.size / 2).sum();
     }
   }
 
@@ -69,9 +79,9 @@ final class OffsetRangeIndex {
   void write(FieldWriter out) {
     out.number(terms.size());
     terms.forEach(
-        (key, it) -> {
-          out.number(key).number(it.gap).number(it.size / 2);
-          Arrays.stream(it.bounds, 0, it.size).forEach(out::number);
+        (key, termRanges) -> {
+          out.number(key).number(termRanges.gap).number(termRanges.size / 2);
+          Arrays.stream(termRanges.bounds, 0, termRanges.size).forEach(out::number);
         });
   }
 

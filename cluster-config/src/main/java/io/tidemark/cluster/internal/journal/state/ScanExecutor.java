@@ -31,8 +31,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Answers scans on one replica. It reads only the ranges of the log that the index names, and
- * leaves out purged records and replaced states. A scan makes one fetch at most.
+ * Answers each {@link ScanRequest}, such as one page of {@code eventsByTag}, on a replica of the
+ * replicated journal.
+ *
+ * <p>It uses an {@link OffsetRangeIndex} to skip the parts of the log that cannot match. It omits
+ * the records of erased entities and superseded durable states, which remain in the log until
+ * compaction. To bound its cost, each request reads from the log at most once.
  */
 final class ScanExecutor {
   private static final int MAX_FETCH_BYTES = 256 << 10;
@@ -52,7 +56,10 @@ final class ScanExecutor {
   private long lastEntry = -1;
   private LeaderEpochs epochs = LeaderEpochs.EMPTY;
 
-  /** By offset. A client repeats a slow scan, which must not use up the fetches. */
+  /**
+   * The scans that wait for a log read, by offset. They share reads, so that the retries of one
+   * slow scan cannot use up the limit on concurrent reads.
+   */
   private final Map<Long, List<Consumer<FetchResponse>>> fetches = new HashMap<>();
 
   private long forgotAt;
@@ -212,7 +219,8 @@ final class ScanExecutor {
     if (entry.id().kind() == StreamId.Kind.STATE && !entry.isPurge()) {
       StreamHead head = heads.get(record.key());
       if (head.number() > entry.link().number()) {
-        // Otherwise a state that changes all the time would never be found.
+        // If the newest revision is beyond the scan's end, report this one as replaced. Otherwise a
+        // state that changes constantly would never be found.
         return head.offset() < limit
             ? null
             : entry.with(ScannedRecord.Status.REPLACED, entry.value());

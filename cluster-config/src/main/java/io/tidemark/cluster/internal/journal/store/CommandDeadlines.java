@@ -10,11 +10,14 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Gives a node's commands to one partition a deadline before their time-out (J3). So a write that
- * is still in the network cannot land after its entity has recovered on another node. Thread-safe.
+ * Attaches a deadline to each command that a node sends to one partition of the replicated journal.
+ * This class is thread-safe.
  *
- * <p>The deadline is in the log's time, which each recovery reports. The node's wall clock does not
- * matter.
+ * <p>A write that has timed out may still be in the network, and must not be stored after its
+ * entity has recovered on another node. The leader therefore rejects it after the deadline, which
+ * falls shortly before the caller's timeout (J3). Deadlines use the clock of the leader's record
+ * timestamps, which this class learns from the reply to each recovery, so the local wall clock does
+ * not matter.
  */
 public final class CommandDeadlines {
   private static final long UNKNOWN = Long.MIN_VALUE;
@@ -33,7 +36,7 @@ public final class CommandDeadlines {
   }
 
   public CompletionStage<Result> run(JournalCommand command, long timeoutNanos) {
-    // The rest is for differences between the clocks of leaders.
+    // The last sixth of the timeout is a margin for clock differences between leaders.
     return run(command, timeoutNanos / MS * 5 / 6, true);
   }
 

@@ -10,11 +10,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One life of an event-sourced actor, from its recovery on (J2). Its numbers run ahead of the
- * journal's after a rejected write, or after a snapshot whose events are gone. This class knows
- * such a gap, so the leader can still check that nobody else has written.
+ * Tracks the sequence numbers of one instance of an event-sourced actor, from its recovery until it
+ * stops.
  *
- * <p>Start a call only when the one before it has completed.
+ * <p>Each append tells the leader which sequence number the journal should currently have, so that
+ * a second writer is detected. That is not always the actor's previous sequence number: Akka also
+ * counts rejected writes, and a snapshot can be ahead of the stored events. This class remembers
+ * both numbers, so that such a gap is not mistaken for a conflict (J2).
+ *
+ * <p>Start an operation only after the previous one has completed.
  */
 public final class EntityIncarnation {
   private final String persistenceId;
@@ -33,7 +37,10 @@ public final class EntityIncarnation {
     return persistenceId;
   }
 
-  /** The actor's state is from before each purge at or above this offset. Any thread may ask. */
+  /**
+   * Returns the log offset as of which the actor's state is current. A purge at or above it makes
+   * the state stale. Any thread may call this.
+   */
   public long since() {
     return since;
   }

@@ -25,9 +25,11 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The operations on one stream, with errors that name its entity.
+ * Appends to and reads one stream of the replicated journal, that is, one entity's events,
+ * snapshots or durable state. The three stores share this class, which retries operations that race
+ * with compaction or another writer, and adds the persistence ID to errors.
  *
- * @param since see {@link Append}
+ * @param since appends fail if the entity was purged at or after this offset; see {@link Append}
  */
 public record EntityStream(JournalPartitions streams, StreamId id, long since) {
   /** It fits into the smallest frames of Akka's transport. */
@@ -59,18 +61,21 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
   }
 
   CompletionStage<Result> recover() {
-    return named(streams.run(partition(), new JournalCommand.Recover(id.key())));
+    return withEntityInErrors(streams.run(partition(), new JournalCommand.Recover(id.key())));
   }
 
   CompletionStage<StreamHead> head() {
-    return named(streams.head(partition(), id.key()));
+    return withEntityInErrors(streams.head(partition(), id.key()));
   }
 
   private CompletionStage<Result> append(long number, long offset, List<Entry> entries) {
-    return named(streams.run(partition(), new Append(id.key(), number, offset, since, entries)));
+    return withEntityInErrors(streams.run(partition(), new Append(id.key(), number, offset, since, entries)));
   }
 
-  /** One command. It is overtaken if the head has this number, but another offset. */
+  /**
+   * Appends the entries if the stream's head has the expected sequence number and offset. If only
+   * the offset differs, the failure is one that {@link #fromHead} retries.
+   */
   CompletionStage<StreamHead> appendBehind(long number, long offset, List<Entry> entries) {
     return append(number, offset, entries)
         .thenCompose(
@@ -93,7 +98,7 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
   }
 
   CompletionStage<Void> purge(String stateTag) {
-    return named(streams.run(partition(), new JournalCommand.Purge(id.persistenceId(), stateTag)))
+    return withEntityInErrors(streams.run(partition(), new JournalCommand.Purge(id.persistenceId(), stateTag)))
         .thenApply(result -> null);
   }
 
@@ -101,7 +106,7 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
     if (walk.hasEnded()) {
       return CompletableFuture.completedFuture(StreamPage.EMPTY);
     }
-    return named(streams.read(partition(), walk))
+    return withEntityInErrors(streams.read(partition(), walk))
         .thenApply(
             response -> {
               if (response.error() != ErrorCode.NONE) {
@@ -151,7 +156,10 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
     return records;
   }
 
-  /** Runs an operation from the current head, and again from a newer one if it was overtaken. */
+  /**
+   * Runs an operation on the stream's current head. If compaction or another writer interferes, it
+   * reads the head again and retries a few times.
+   */
   <T> CompletionStage<T> fromHead(Function<StreamHead, CompletionStage<T>> operation) {
     return fromHead(head(), operation);
   }
@@ -217,7 +225,7 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
         .handle((done, failure) -> writer[0]);
   }
 
-  private <T> CompletionStage<T> named(CompletionStage<T> call) {
+  private <T> CompletionStage<T> withEntityInErrors(CompletionStage<T> call) {
     return call.exceptionally(
         thrown -> {
           Throwable cause = FailureCauses.cause(thrown);

@@ -16,9 +16,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Reads an entity's events in their order, one page at a time. Links lead only backwards. So it
- * first walks back and notes where each page begins, and then reads the pages again, the oldest
- * first. A usual history has one page, which is read once.
+ * Reads one entity's events from the replicated journal in sequence order, one page at a time.
+ *
+ * <p>Each record links only to the entity's previous record, and a long history may not fit into
+ * memory. This class therefore first follows the links backwards and notes where each page begins,
+ * and then reads the pages again from oldest to newest. A typical history fits into one page, which
+ * is read only once.
  */
 public final class EventReplay {
   private final EntityStream stream;
@@ -87,13 +90,16 @@ public final class EventReplay {
         .page(pages.remove())
         .thenCompose(
             page ->
-                // In other batches than at the first read, a page can end earlier.
+                // A page can end earlier than on the first read if its records are now batched
+                // differently. Find the page boundaries again, so that no event is skipped.
                 page.next() >= 0
                     ? stream.fromHead(this::walkBack)
                     : CompletableFuture.completedFuture(eventsOf(stream.recordsOf(page))));
   }
 
   private CompletionStage<List<StoredEvent>> nextLarge() {
+    // The previous attempt to load this value failed, and it has not been deleted since. Retrying
+    // would loop forever.
     if (loaded == unread.element().offset()) {
       return CompletableFuture.failedFuture(
           stream.failure(

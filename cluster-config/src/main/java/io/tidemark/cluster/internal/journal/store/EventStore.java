@@ -15,8 +15,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The events of entities. A record is one atomic write, and its number is that of its last event.
- * Thread-safe.
+ * Appends, replays and deletes entities' events in the replicated journal. This class is
+ * thread-safe.
+ *
+ * <p>Each of Akka's atomic writes becomes one record, which carries the sequence number of its last
+ * event; {@link LargeValueStore} splits writes that are too large for that. A deletion appends a
+ * marker that hides the events at once, and log compaction removes them later.
  */
 public final class EventStore {
   private final JournalPartitions streams;

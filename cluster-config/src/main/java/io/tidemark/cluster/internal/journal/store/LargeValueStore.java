@@ -19,11 +19,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Atomic writes and durable states that exceed a record (J1). Their bytes are {@link
- * LargeValuePart}s, which leave the highest number as it is. One {@link LargeValueCommit} record
- * then makes them count. Its link skips the parts, so a walk meets only those of unfinished writes.
+ * Stores atomic writes of events, and durable states, that exceed the journal's maximum record
+ * size.
  *
- * <p>Invariant: no other record of the stream is between the first part and the large record.
+ * <p>The value is split into {@link LargeValuePart} records, which do not advance the entity's
+ * sequence number. A final {@link LargeValueCommit} record makes it visible, so a crash never
+ * exposes half a write (J1). That record links to the entity's record before the parts, so readers
+ * skip the parts until they need the value.
+ *
+ * <p>Invariant: no other record with the same key lies between the first part and the commit
+ * record.
  */
 public final class LargeValueStore {
   /** Writers and readers have a whole value on the heap, several times. */
@@ -44,8 +49,8 @@ public final class LargeValueStore {
   }
 
   static CompletionStage<ByteBuffer> load(EntityStream stream, LargeValueCommit large) {
-    long most = Math.min(MAX_BYTES, (large.lastPart() - large.firstPart() + 1) * stream.room());
-    return stream.withMemory(most, () -> join(stream, large));
+    long maxValueBytes = Math.min(MAX_BYTES, (large.lastPart() - large.firstPart() + 1) * stream.room());
+    return stream.withMemory(maxValueBytes, () -> join(stream, large));
   }
 
   private static CompletionStage<ByteBuffer> join(EntityStream stream, LargeValueCommit large) {
@@ -72,7 +77,7 @@ public final class LargeValueStore {
       require(
           stream,
           "the list of tags of write " + number,
-          standIn(record, Long.MAX_VALUE, Long.MAX_VALUE),
+          encodeCommit(record, Long.MAX_VALUE, Long.MAX_VALUE),
           stream.room());
     }
     return new Entry(number, keepFrom, value);
@@ -87,7 +92,7 @@ public final class LargeValueStore {
     }
   }
 
-  private static ByteBuffer standIn(JournalRecord record, long firstPart, long lastPart) {
+  private static ByteBuffer encodeCommit(JournalRecord record, long firstPart, long lastPart) {
     if (record instanceof JournalRecord.Events write) {
       List<String> tags =
           write.events().stream().flatMap(it -> it.tags().stream()).distinct().toList();
@@ -99,11 +104,12 @@ public final class LargeValueStore {
   }
 
   /**
-   * Appends entries of any size if the highest number is this one, and otherwise fails with the
-   * other writer.
+   * Appends entries of any size, provided that the stream's highest sequence number is {@code
+   * number}.
    *
-   * <p>A command waits for the one before it. Otherwise, when that one is refused, it could fit
-   * behind the events of the other writer.
+   * <p>If several commands are needed, each waits for the previous one. Otherwise, after the first
+   * was rejected because of a second writer, the next could happen to continue that writer's
+   * events.
    */
   static CompletionStage<StreamHead> appendAfter(
       EntityStream stream, long number, List<Entry> entries) {
@@ -142,7 +148,7 @@ public final class LargeValueStore {
       ByteBuffer all = whole.value();
       int size = Math.min(all.remaining() - written, stream.room() - JournalRecord.FIELDS_BYTES);
       if (size == 0) {
-        ByteBuffer large = standIn(JournalRecord.decode(all), firstPart, last);
+        ByteBuffer large = encodeCommit(JournalRecord.decode(all), firstPart, last);
         long keepFrom = Math.min(whole.keepFrom(), firstPart);
         return stream.appendBehind(
             highest, last, List.of(new Entry(whole.number(), keepFrom, before, large)));

@@ -18,8 +18,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The entity type that an outbox or a projection reads in a partition. Its offset also passes the
- * events of other types, so it must not continue with one of those.
+ * Prevents an outbox or a projection from being switched to another entity type under the same
+ * name.
+ *
+ * <p>The reader's stored offset also advances past the events of other types, so after such a
+ * switch it would silently miss the new type's earlier events. This class stores the type in the
+ * journal partition on first use, and fails if a later start names a different one.
  *
  * @param reader such as outbox/orders
  */

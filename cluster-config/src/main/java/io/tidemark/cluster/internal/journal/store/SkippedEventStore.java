@@ -18,8 +18,12 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The events at which an outbox or a projection fails, and those that an operator has skipped. Both
- * are streams in the event's partition. They have no persistence ID, which a purge could not erase.
+ * Lets an operator skip an event that an outbox or a projection keeps failing to process.
+ *
+ * <p>The reader's last failure and the operator's decisions are stored in the event's journal
+ * partition, so they survive a failover. Only the last failing event can be skipped. The records
+ * identify it by hash and offset, so that no persistence ID remains here after its entity is
+ * erased.
  *
  * @param reader such as outbox/orders
  */

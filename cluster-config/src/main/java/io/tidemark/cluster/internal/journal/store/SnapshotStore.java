@@ -26,11 +26,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The snapshots of entities. A stream's number is the highest sequence number of any part, so a
- * search knows when no better snapshot can follow. Thread-safe.
+ * Saves, loads and deletes entity snapshots in the replicated journal. This class is thread-safe.
  *
- * <p>Invariant: each further part of a snapshot, and each deletion, is appended directly behind the
- * record that its writer has seen last. So no deletion cuts a snapshot that is being saved.
+ * <p>Because a snapshot can exceed the maximum record size, it is split into parts of one record
+ * each. Loading reads the entity's snapshot records from newest to oldest. Each record carries the
+ * highest sequence number saved so far, so loading can stop as soon as no older record can have a
+ * higher one than the snapshot already found.
+ *
+ * <p>Invariant: the parts of a saved snapshot are never interleaved with a deletion. Deletions, and
+ * all parts after the first, are conditional appends that fail if another writer has changed the
+ * entity's snapshots in the meantime.
  */
 public final class SnapshotStore {
   private static final int SEARCH_BYTES = 16 << 10;

@@ -17,8 +17,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The durable states of entities. A change needs the next revision, and a deleted state keeps its
- * revision. Thread-safe.
+ * Reads, writes and deletes the state of Akka's {@code DurableStateBehavior} entities in the
+ * replicated journal. This class is thread-safe.
+ *
+ * <p>An update succeeds only if it follows the stored revision, which detects a second writer. A
+ * deletion is stored as a revision without a value, so revisions continue to increase after it.
  */
 public final class StateStore {
   private final JournalPartitions streams;
@@ -35,7 +38,10 @@ public final class StateStore {
     return order.run(persistenceId, () -> read(stream(persistenceId)));
   }
 
-  /** Like {@link #get}. A change that has failed before this call is in it, or is never stored. */
+  /**
+   * Like {@link #get}, but also guarantees that an update that failed earlier is either included in
+   * the result or never stored.
+   */
   public CompletionStage<Optional<State>> recover(String persistenceId) {
     EntityStream stream = stream(persistenceId);
     return order.run(

@@ -15,9 +15,13 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Reads pages of the journal: from this node's replica if it has one, and else from the others in
- * turn. The first page from any of them counts, however late. So a slow or damaged disk delays a
- * recovery, but does not fail it. A pure core; times are monotonic, in nanoseconds.
+ * Chooses the replica from which a node reads an entity's journal records, and retries failed
+ * reads.
+ *
+ * <p>It tries the local replica if that is in sync, then the leader, and then the other in-sync
+ * replicas. The first successful response counts, even from an earlier attempt, so one slow or
+ * damaged disk delays an entity's recovery without failing it. This class performs no I/O, and its
+ * times are monotonic nanoseconds.
  */
 public final class StreamReadCore {
   private static final int MAX_READS = 100_000;

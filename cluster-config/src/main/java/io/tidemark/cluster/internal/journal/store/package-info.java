@@ -1,6 +1,11 @@
 /**
- * The caller's side of the replicated journal: turns writes and recoveries of events, snapshots and
- * durable states into commands and reads of a partition. The module {@code entities} wraps these
- * stores in Akka Persistence plugins. Start at {@code EventStore}.
+ * Implements the caller's side of the replicated journal. The module {@code entities} wraps these
+ * classes in Akka Persistence plugins, and the parent package defines the terms.
+ *
+ * <p>Start at {@code EventStore}. Like {@code SnapshotStore} and {@code StateStore}, it turns
+ * operations into conditional appends and reads through an {@code EntityStream}. {@code
+ * EventReplay} reads a history in order, and {@code LargeValueStore} splits oversized values.
+ * {@code EntityIncarnation} and {@code CommandDeadlines} keep stale or late writes out of an
+ * entity's history.
  */
 package io.tidemark.cluster.internal.journal.store;
