@@ -65,17 +65,20 @@ final class BadRecordHandler {
     headers.add(header("tidemark.failure", reasonOf(failure)));
     Producer<ByteBuffer, ByteBuffer> producer = deadLetters;
     return producer
-        .send(letter(record, headers))
+        .send(toDeadLetter(record, headers))
         .exceptionallyCompose(
             thrown ->
-                FailureCauses.cause(thrown) instanceof ProducerException it
-                        && it.error() == ErrorCode.MESSAGE_TOO_LARGE
-                    ? producer.send(letter(record, record.headers()))
+                FailureCauses.cause(thrown) instanceof ProducerException cause
+                        && cause.error() == ErrorCode.MESSAGE_TOO_LARGE
+                    ? producer.send(toDeadLetter(record, record.headers()))
                     : CompletableFuture.failedFuture(thrown));
   }
 
-  /** With an old record's timestamp, the retention would delete the letter at once. */
-  private ProducerRecord<ByteBuffer, ByteBuffer> letter(
+  /**
+   * Builds the dead letter with a new timestamp. With that of an old record, retention could delete
+   * it immediately.
+   */
+  private ProducerRecord<ByteBuffer, ByteBuffer> toDeadLetter(
       ConsumerRecord<ByteBuffer, ByteBuffer> record, List<Header> headers) {
     return new ProducerRecord<>(
         settings.deadLetterTopic(),

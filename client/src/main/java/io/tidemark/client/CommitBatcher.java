@@ -11,11 +11,15 @@ import akka.stream.stage.TimerGraphStageLogic;
 import java.time.Duration;
 
 /**
- * Decides when offsets are committed. A batch is due after {@code max-batch} offsets or {@code
- * max-interval}. It keeps growing while it waits for the previous commit and for a short pause.
+ * The stream stage of a {@code Committer} that groups a consumer's processed offsets into batches,
+ * because committing each one would be too expensive. Unless gaps are allowed, it fails the stream
+ * if an offset is missing, since a commit would then skip that record.
  *
- * <p>Invariant: a batch never has more than {@link #MAX_GROWTH} times {@code max-batch} offsets. A
- * batch of that size skips the pause, so the pause does not limit the stream's rate.
+ * <p>A batch is due after {@code max-batch} offsets or {@code max-interval}. It keeps growing while
+ * it waits for the previous commit and for a short pause between commits.
+ *
+ * <p>Invariant: a batch never exceeds {@link #MAX_GROWTH} times {@code max-batch} offsets. A batch
+ * of that size skips the pause, so the pause does not limit throughput.
  */
 final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, CommittableOffsetBatch>> {
   private static final int MAX_GROWTH = 100;

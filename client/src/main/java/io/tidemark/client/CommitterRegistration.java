@@ -4,7 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One run of a stage that {@code ActiveCommitterCount} counts. It may outlive many consumers. */
+/**
+ * Registers a running stream stage that commits offsets with each consumer whose offsets it
+ * receives, and deregisters the stage when it stops. A cancelled consumer uses this to tell whether
+ * more commits can arrive (see {@code ActiveCommitterCount}). One stage sees several consumers if
+ * its source is restarted or merged.
+ */
 final class CommitterRegistration {
   private final List<ConsumerHandle> consumers = new ArrayList<>();
   private @Nullable ConsumerHandle last;

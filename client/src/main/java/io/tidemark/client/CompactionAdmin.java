@@ -13,7 +13,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Runs a pass of compaction on each replica of a topic. */
+/**
+ * Implements the admin operation that compacts a topic immediately. Every replica compacts its own
+ * log, so this class starts a {@link CompactionRequestActor} for each replica and collects the
+ * results.
+ */
 final class CompactionAdmin {
   /** A node runs one pass at a time, so more calls would only wait. */
   private static final int PARALLELISM = 16;

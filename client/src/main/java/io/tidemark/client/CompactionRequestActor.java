@@ -20,8 +20,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks one replica for a pass of compaction. A pass can take minutes, so the time limit applies to
- * the replica's descriptions: they show that it still runs.
+ * Asks one replica to compact its log, once it has caught up with its leader, and waits for the
+ * result.
+ *
+ * <p>Compaction can take much longer than the client's API timeout. This actor therefore polls the
+ * replica's status, and waits for up to an hour as long as the replica responds. A replica that is
+ * down or stays behind is reported as skipped.
  */
 final class CompactionRequestActor extends AbstractBehavior<Object> {
   /**

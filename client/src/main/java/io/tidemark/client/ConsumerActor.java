@@ -48,7 +48,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The actor of a consumer, which serves its stream and runs {@link GroupMemberCore}. */
+/**
+ * The actor behind one consumer stream. It performs the messaging and timers for {@link
+ * GroupMemberCore}, which decides on group membership and offset commits.
+ *
+ * <p>For each assigned partition, it hands a {@link PartitionFeed} to the stream, and stops that
+ * feed when the partition is revoked. Records do not pass through this actor, so a slow stream does
+ * not delay heartbeats.
+ */
 final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   sealed interface Command {}
@@ -140,9 +147,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private final Setup setup;
   private final GroupMemberCore member;
-  private final Executor listening;
-  private final TopicDiscovery search;
-  private final InitialGroupOffsets first;
+  private final Executor listenerExecutor;
+  private final TopicDiscovery topicDiscovery;
+  private final InitialGroupOffsets initialOffsets;
   private final String groupId;
 
   /** Whether the consumer needs a group coordinator. */
@@ -155,7 +162,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private final Map<PartitionId, PartitionFeed> reading = new HashMap<>();
 
   /** Feeds of the partitions that the subscription itself selects. */
-  private final List<PartitionFeed> chosen = new ArrayList<>();
+  private final List<PartitionFeed> manuallyAssigned = new ArrayList<>();
 
   private final Map<Long, CompletableFuture<Done>> commits = new HashMap<>();
   private final long origin = System.nanoTime();
@@ -167,7 +174,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private boolean stopping;
 
   private boolean awaitsCommits;
-  private boolean over;
+  private boolean hasLeftGroup;
 
   /** When the stream of a committing application failed; −1 while it has not. */
   private long failedAt = -1;
@@ -188,7 +195,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     this.setup = setup;
     ConsumerSettings<?, ?> settings = setup.settings();
     this.groupId = settings.groupId();
-    this.listening = settings.client().pool().newOrderedLane();
+    this.listenerExecutor = settings.client().pool().newOrderedLane();
     this.awaitsCommits = setup.commits() != Commits.NONE;
     this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
     this.answers = context.messageAdapter(GroupAnswered.class, Answered::new);
@@ -196,8 +203,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         setup.subscription() instanceof Subscription.Topics subscribed
             ? List.copyOf(subscribed.topics())
             : List.of();
-    this.search = new TopicDiscovery(topics);
-    this.first = new InitialGroupOffsets(settings);
+    this.topicDiscovery = new TopicDiscovery(topics);
+    this.initialOffsets = new InitialGroupOffsets(settings);
     GroupMemberSettings own =
         new GroupMemberSettings(
             groupId,
@@ -214,8 +221,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     if (setup.subscription() instanceof Subscription.Assignment assignment) {
       assignment
           .partitions()
-          .forEach((partition, start) -> chosen.add(feed(partition, null, start)));
-      chosen.forEach(this::offer);
+          .forEach((partition, start) -> manuallyAssigned.add(feed(partition, null, start)));
+      manuallyAssigned.forEach(this::offer);
     }
     this.isGroupUsed = setup.commits() != Commits.NONE || !topics.isEmpty();
     if (isGroupUsed) {
@@ -250,7 +257,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private Behavior<Command> onCommit(Commit commit) {
     Map<PartitionId, CommittedOffset> handled = new HashMap<>();
     commit.offsets().forEach(it -> handled.put(it.partition(), it));
-    for (PartitionFeed feed : chosen.isEmpty() ? reading.values() : chosen) {
+    for (PartitionFeed feed : manuallyAssigned.isEmpty() ? reading.values() : manuallyAssigned) {
       CommittedOffset next = handled.get(feed.id());
       if (next != null) {
         feed.handled(next);
@@ -284,15 +291,15 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   }
 
   private Behavior<Command> onTick(Tick tick) {
-    search.due(now()).forEach(this::ask);
-    search
+    topicDiscovery.due(now()).forEach(this::ask);
+    topicDiscovery
         .errorsToReport(now())
         .forEach(
-            it ->
+            problem ->
                 getContext()
                     .getLog()
-                    .warn("consumer group '{}' is waiting: {}; it keeps trying", groupId, it));
-    search
+                    .warn("consumer group '{}' is waiting: {}; it keeps trying", groupId, problem));
+    topicDiscovery
         .timeoutError(now())
         .ifPresent(
             topic ->
@@ -306,7 +313,10 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     return leavesAfterLastCommit ? leave() : next;
   }
 
-  /** Nobody will commit the records that a cancelled stream has dropped. */
+  /**
+   * Stops waiting for commits once the stream is cancelled and its committing stages have stopped.
+   * The records that it dropped will never be committed, so waiting would only delay the rebalance.
+   */
   private void endHopelessDrains() {
     if (!cancelled || !committers.haveEnded() || !commits.isEmpty()) {
       committerSeenAt = now();
@@ -325,7 +335,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       failStream(new TopicException(topic.error(), topic.topic(), TopicException.NOT_AUTHORIZED));
       return this;
     }
-    search.described(topic.topic(), topic.topicId() != null, now());
+    topicDiscovery.described(topic.topic(), topic.topicId() != null, now());
     if (!TopicName.GROUPS.equals(topic.topic())) {
       return this;
     }
@@ -404,14 +414,14 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private Behavior<Command> leave() {
     stopping = true;
-    leavesAfterLastCommit = !over && awaitsLastCommit();
+    leavesAfterLastCommit = !hasLeftGroup && awaitsLastCommit();
     if (leavesAfterLastCommit) {
       return this;
     }
     if (!isGroupUsed) {
       return Behaviors.stopped();
     }
-    for (PartitionFeed feed : chosen) {
+    for (PartitionFeed feed : manuallyAssigned) {
       PartitionId id = feed.id();
       if (id != null) {
         reading.put(id, feed);
@@ -423,7 +433,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private Behavior<Command> perform(List<GroupMemberEffect> effects) {
     effects.forEach(this::perform);
-    return over ? Behaviors.stopped() : this;
+    return hasLeftGroup ? Behaviors.stopped() : this;
   }
 
   private void perform(GroupMemberEffect effect) {
@@ -452,7 +462,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     } else if (effect instanceof GroupMemberEffect.Rejected refused) {
       failStream(new GroupException(refused.error(), groupId, refused.reason()));
     } else if (effect instanceof GroupMemberEffect.Left) {
-      over = true;
+      hasLeftGroup = true;
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
@@ -461,7 +471,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   /** Heartbeats and commits continue while the listener runs. */
   private void tell(ConsumerEvent event, Runnable next) {
     ActorRef<Command> self = getContext().getSelf();
-    listening.execute(
+    listenerExecutor.execute(
         () -> {
           try {
             setup.settings().listener().accept(event);
@@ -514,7 +524,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         topicId,
         start,
         new PartitionFeed.ConsumerContext(
-            handle, setup.memory(), first, byHand, setup.commits() != Commits.NONE));
+            handle, setup.memory(), initialOffsets, byHand, setup.commits() != Commits.NONE));
   }
 
   private void offer(PartitionFeed feed) {
@@ -531,10 +541,10 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     PartitionFeed feed = requireNonNull(reading.get(partition));
     feed.stop();
     ActorRef<Command> self = getContext().getSelf();
-    CompletableFuture<Done> told = new CompletableFuture<>();
-    tell(event.apply(feed.partition()), () -> told.complete(Done.getInstance()));
+    CompletableFuture<Done> listenerDone = new CompletableFuture<>();
+    tell(event.apply(feed.partition()), () -> listenerDone.complete(Done.getInstance()));
     // A listener that blocks must not keep the partition from the other members.
-    told.completeOnTimeout(
+    listenerDone.completeOnTimeout(
             Done.getInstance(), setup.settings().drainTimeoutMs(), TimeUnit.MILLISECONDS)
         .thenRun(() -> self.tell(new FeedEnded(partition, feed)));
   }
@@ -558,7 +568,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private void stopFeeds() {
     reading.values().forEach(PartitionFeed::stop);
-    chosen.forEach(PartitionFeed::stop);
+    manuallyAssigned.forEach(PartitionFeed::stop);
   }
 
   /** Fails the stream if the consumer has failed, so that it does not look complete. */
@@ -586,8 +596,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   }
 
   private static String describe(Subscription subscription) {
-    return subscription instanceof Subscription.Topics it
-        ? it.topics().toString()
+    return subscription instanceof Subscription.Topics subscribed
+        ? subscribed.topics().toString()
         : ((Subscription.Assignment) subscription).partitions().keySet().toString();
   }
 }

@@ -14,7 +14,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects an offset to the consumer that read it, for the commit.
+ * The reference that each committable offset carries to the consumer that read it. It lets a later
+ * stream stage, or a transaction, commit the offset through that consumer's group membership.
  *
  * @param ended completes when the consumer ends
  */

@@ -22,8 +22,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of one fetch, without markers and aborted records. They are decoded on demand, which
- * saves memory while they wait. For one thread at a time.
+ * Iterates over the records of one fetch response, skipping transaction markers and aborted
+ * transactions. Records are decoded on demand, so prefetched data stays in its compact batch
+ * format. This class is not thread-safe.
  */
 final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBuffer>> {
   private final String topic;

@@ -32,9 +32,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
-/** The calls of {@link TidemarkAdmin} for groups. Coordinators know topics only by their IDs. */
+/**
+ * Implements the consumer group operations of {@link TidemarkAdmin}, such as describing a group's
+ * lag and setting its offsets. It translates between the topic names of the API and the topic IDs
+ * that group coordinators use.
+ */
 final class GroupAdmin {
-  /** Number of parallel look-ups of log ends. */
+  /** Number of parallel lookups of log ends. */
   private static final int PARALLELISM = 16;
 
   private final ActorSystem<?> system;
@@ -112,8 +116,8 @@ final class GroupAdmin {
         .ask(new DescribeGroup(groupId), GroupDescribed.class)
         .exceptionallyCompose(
             thrown ->
-                FailureCauses.cause(thrown) instanceof GroupException it
-                        && it.error() == ErrorCode.GROUP_ID_NOT_FOUND
+                FailureCauses.cause(thrown) instanceof GroupException cause
+                        && cause.error() == ErrorCode.GROUP_ID_NOT_FOUND
                     ? CompletableFuture.completedFuture(
                         new GroupDescribed(
                             ErrorCode.NONE,
@@ -165,7 +169,10 @@ final class GroupAdmin {
         .thenApply(progress -> Map.entry(partition, progress));
   }
 
-  /** No consumer commits offsets without records, so they alone are no lag. */
+  /**
+   * Reports no lag if only offsets without records, such as transaction markers, remain. A consumer
+   * would never commit past them, so the lag would never reach zero.
+   */
   private static CompletionStage<GroupDescription.Progress> progress(
       PartitionReader reader, long committed) {
     return reader

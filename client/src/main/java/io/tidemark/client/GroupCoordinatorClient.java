@@ -72,7 +72,10 @@ final class GroupCoordinatorClient {
             });
   }
 
-  /** Sends nothing after the call has ended, because that could undo a later call. */
+  /**
+   * Finds the coordinator and sends the request, unless the caller already has a result. A late
+   * attempt could otherwise undo the caller's next operation.
+   */
   private CompletionStage<GroupResponse> askCoordinator(
       GroupRequest request, Supplier<Duration> left) {
     return nodes

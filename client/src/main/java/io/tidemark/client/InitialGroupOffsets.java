@@ -23,9 +23,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where a group with {@code offset-reset = latest} begins. Its first start in a topic commits the
- * ends of all partitions at once. So a partition without an offset was added later, and all its
- * records are new. Thread-safe.
+ * Determines where a new consumer group with {@code offset-reset = latest} starts in a topic. This
+ * class is thread-safe.
+ *
+ * <p>Jumping to the end whenever a partition has no committed offset would lose records, for
+ * example after a restart before the first commit, or in a newly added partition. The group
+ * therefore commits the end offsets of all partitions at once when it first reads the topic. A
+ * partition without an offset must then have been added later, and is read from its beginning.
  */
 final class InitialGroupOffsets {
   private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
@@ -52,7 +56,7 @@ final class InitialGroupOffsets {
         .exceptionallyCompose(
             thrown -> {
               Throwable failure = FailureCauses.cause(thrown);
-              if (isStopped.getAsBoolean() || !mayPass(failure)) {
+              if (isStopped.getAsBoolean() || !isTransient(failure)) {
                 return CompletableFuture.failedFuture(failure);
               }
               LOG.warn(
@@ -63,7 +67,7 @@ final class InitialGroupOffsets {
             });
   }
 
-  private static boolean mayPass(Throwable failure) {
+  private static boolean isTransient(Throwable failure) {
     return (failure instanceof ReadException read
             && read.error() != ErrorCode.TOPIC_AUTHORIZATION_FAILED)
         || (failure instanceof TopicException topic

@@ -26,11 +26,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of one partition while a consumer reads it. They arrive fetch by fetch, and {@link
- * DeserializeStage} emits them one by one.
+ * Fetches the records of one partition for a consumer, as a stream source with one element per
+ * fetch. It finds the start offset, and applies the {@code offset-reset} policy when an offset is
+ * out of range. {@link DeserializeStage} later emits the individual records.
  *
- * <p>Its consumer stops it, and reads {@link #end} and {@link #id}. Invariant: after {@link #stop},
- * no record is emitted, and {@link #end} is the position after the last one.
+ * <p>Invariant: after {@link #stop}, no further record is emitted, and {@link #end} is the position
+ * after the last one. When a partition is revoked, the consumer therefore knows which commit to
+ * wait for before another member takes over.
  */
 final class PartitionFeed {
   private static final ReadPosition NOTHING = new ReadPosition(-1, -1);
@@ -76,7 +78,7 @@ final class PartitionFeed {
   private final boolean commitsInGroup;
 
   /** Whether its group commits, and has {@code offset-reset = latest}. */
-  private final boolean skipsOnce;
+  private final boolean usesInitialGroupOffsets;
 
   /** Whether positions of this feed are stored with its topic's ID, so that it must not change. */
   private final boolean keepsTopic;
@@ -124,7 +126,7 @@ final class PartitionFeed {
     this.consumer = shared.consumer();
     this.first = shared.first();
     this.commitsInGroup = shared.commits() && assigned != null;
-    this.skipsOnce =
+    this.usesInitialGroupOffsets =
         commitsInGroup && settings.offsetReset() == ConsumerSettings.OffsetReset.LATEST;
     this.keepsTopic = (shared.byHand() && shared.commits()) || stored != null;
     this.kill = KillSwitches.shared(partition.toString());
@@ -246,8 +248,8 @@ final class PartitionFeed {
     }
     CompletionStage<Long> offset;
     if (start instanceof StartPosition.Since since) {
-      // The end comes first. Otherwise it could lie behind a record that the search has just
-      // missed.
+      // Read the end offset before searching. Otherwise a record that arrives between the two
+      // requests would be skipped.
       offset =
           reader
               .latest()
@@ -259,7 +261,7 @@ final class PartitionFeed {
       offset = reader.latest();
     } else if (start instanceof StartPosition.Uncommitted) {
       offset =
-          skipsOnce
+          usesInitialGroupOffsets
               ? firstOfGroup(reader)
               : byPolicy(reader, new NoOffsetForPartitionException(partition));
     } else {
@@ -284,7 +286,10 @@ final class PartitionFeed {
             own -> own == null ? reader.earliest() : CompletableFuture.completedFuture(own));
   }
 
-  /** A jump forward is not committed. One to the end would go further with each restart. */
+  /**
+   * Returns the valid offset closest to one that is out of range. A forward jump is not committed,
+   * so jumping to the log's end would skip more records with every restart.
+   */
   private CompletionStage<Long> nearest(PartitionReader reader, long missing) {
     return reader
         .earliest()
@@ -314,7 +319,7 @@ final class PartitionFeed {
         .handle(
             (served, failure) -> {
               if (failure != null) {
-                return elsewhere(reader, from, failure)
+                return recoverPosition(reader, from, failure)
                     .thenCompose(place -> rewindGroup(from, place))
                     .thenApply(place -> Pair.create(place, Optional.<Fetched>empty()));
               }
@@ -354,7 +359,7 @@ final class PartitionFeed {
   }
 
   /** Handles a log that does not have the next offset to read. */
-  private CompletionStage<ReadPosition> elsewhere(
+  private CompletionStage<ReadPosition> recoverPosition(
       PartitionReader reader, ReadPosition from, Throwable thrown) {
     Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
     if (failure instanceof LogTruncationException truncated
@@ -365,7 +370,7 @@ final class PartitionFeed {
           new ReadPosition(next, truncated.lastEpoch()));
     }
     if (failure instanceof OffsetOutOfRangeException outOfRange) {
-      return (skipsOnce ? nearest(reader, from.offset()) : byPolicy(reader, outOfRange))
+      return (usesInitialGroupOffsets ? nearest(reader, from.offset()) : byPolicy(reader, outOfRange))
           .thenCompose(
               next ->
                   tell(
@@ -378,7 +383,7 @@ final class PartitionFeed {
   /** A group's offset beyond the log's end would make each restart skip the new records. */
   private synchronized CompletionStage<ReadPosition> rewindGroup(
       ReadPosition from, ReadPosition to) {
-    // With records under way, the commit could pass them.
+    // Do not commit once records have been emitted, because they may not be processed yet.
     if (!commitsInGroup || to.offset() >= from.offset() || emitted.get() != NOTHING) {
       return CompletableFuture.completedFuture(to);
     }

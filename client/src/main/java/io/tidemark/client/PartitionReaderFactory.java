@@ -10,7 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Starts the readers of one client. */
+/**
+ * Creates a client's {@link PartitionReader}s, each with its own {@link ReaderActor}.
+ */
 final class PartitionReaderFactory {
   private final ClusterNodes nodes;
   private final ActorSpawner spawner;

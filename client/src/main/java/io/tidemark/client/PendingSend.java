@@ -4,7 +4,11 @@ import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The result of a send as a future, and the task that completes it. */
+/**
+ * The future that a producer returns for one record. The producer's actor stores the result in it,
+ * and an application thread then runs it as a task, which frees the record's buffer memory and
+ * completes the future. Being both future and task saves an allocation per record.
+ */
 final class PendingSend extends CompletableFuture<RecordMetadata> implements Runnable {
   /** The pool's task that has sent the record; or 0. */
   final long caller;

@@ -41,7 +41,11 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The actor that runs {@link ProducerCore}. */
+/**
+ * Sends one producer's records to one topic. This actor takes records from the {@link SendQueue},
+ * and performs the messaging and timers for {@link ProducerCore}, which decides on batching and
+ * retries. Results go to the {@link SendResultDispatcher}.
+ */
 final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   sealed interface Command {}
@@ -77,7 +81,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private final TimerScheduler<Command> timers;
   private final PreciseTimer<Command> lingering;
   private final ProducerCore core;
-  private final TopicDiscovery search;
+  private final TopicDiscovery topicDiscovery;
 
   private final ActorRef<TopicDescribed> descriptions;
   private final ActorRef<ControllerAnswered> ids;
@@ -99,12 +103,12 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private long nextFlush;
 
   /** Number of records passed to the core, and how many of them have a reported result. */
-  private long given;
+  private long submitted;
 
   private long reported;
 
   /** The record with which the core failed. The core may not have stored it. */
-  private @Nullable OutgoingRecord stumbledOn;
+  private @Nullable OutgoingRecord recordThatThrew;
 
   private long reportAt;
   private boolean ticking;
@@ -120,7 +124,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     context.setLoggerName(LoggerNames.PRODUCER);
     ClusterNodes nodes = setup.nodes();
     this.topic = topic;
-    this.search = new TopicDiscovery(List.of(topic));
+    this.topicDiscovery = new TopicDiscovery(List.of(topic));
     this.nodes = nodes;
     this.timers = timers;
     this.lingering = new PreciseTimer<>(context.getSelf(), new Lingered());
@@ -181,11 +185,11 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private void take(SendQueueItem item) {
     if (item instanceof OutgoingRecord record) {
-      given++;
+      submitted++;
       try {
         performAll(core.send(record, takenAt));
       } catch (RuntimeException e) {
-        stumbledOn = record;
+        recordThatThrew = record;
         throw e;
       }
     } else if (item instanceof SendQueue.Begin begin) {
@@ -210,14 +214,14 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       return perform(core.denied(found.error(), TopicException.NOT_AUTHORIZED));
     }
     brokers = found.brokers();
-    search.described(topic, found.topicId() != null, now());
+    topicDiscovery.described(topic, found.topicId() != null, now());
 
     int maxBatchBytes = Math.min(found.maxBatchBytes(), ownMaxBatchBytes);
     return perform(core.topicDescribed(found.topicId(), maxBatchBytes, found.partitions(), now()));
   }
 
-  private Behavior<Command> onIdAnswered(IdAnswered it) {
-    return perform(core.idAnswered(it.answer().requestId(), it.answer().response(), now()));
+  private Behavior<Command> onIdAnswered(IdAnswered answered) {
+    return perform(core.idAnswered(answered.answer().requestId(), answered.answer().response(), now()));
   }
 
   private Behavior<Command> onTick(Tick tick) {
@@ -226,7 +230,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     if (now >= reportAt) {
       reportAt = now + REPORT_NANOS;
 
-      search
+      topicDiscovery
           .errorsToReport(now)
           .forEach(it -> getContext().getLog().warn("Records wait for {}", it));
     }
@@ -326,8 +330,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     performAll(core.failPending(reason));
     ProducerException failure =
         new ProducerException(ErrorCode.CLIENT_CLOSED, topic, -1, false, reason);
-    if (stumbledOn != null && reported < given) {
-      results.fail(stumbledOn, failure);
+    if (recordThatThrew != null && reported < submitted) {
+      results.fail(recordThatThrew, failure);
     }
     flushes.values().forEach(results::flushed);
     sends.end(

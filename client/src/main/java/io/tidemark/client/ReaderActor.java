@@ -31,7 +31,11 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The actor that runs {@link ReaderCore}. */
+/**
+ * The actor behind a {@code PartitionReader}. It queues the reader's fetches and offset requests,
+ * runs them one at a time, and enforces their timeouts. {@link ReaderCore} decides which replica to
+ * ask and when to retry.
+ */
 final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   sealed interface Command {}

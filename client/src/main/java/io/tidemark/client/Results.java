@@ -76,30 +76,30 @@ final class Results {
       NavigableMap<Long, Integer> epochsByStartOffset)
       implements ReplicaDescription {}
 
-  static QuorumInfo quorum(QuorumDescription it) {
+  static QuorumInfo quorum(QuorumDescription description) {
     return new Quorum(
-        it.leaderId(),
-        it.leaderEpoch(),
-        it.highWatermark(),
-        List.copyOf(it.voters()),
-        List.copyOf(it.observers()));
+        description.leaderId(),
+        description.leaderEpoch(),
+        description.highWatermark(),
+        List.copyOf(description.voters()),
+        List.copyOf(description.observers()));
   }
 
-  static ReplicaDescription replica(ReplicaMessage.Described it) {
+  static ReplicaDescription replica(ReplicaMessage.Described description) {
     NavigableMap<Long, Integer> epochs = new TreeMap<>();
-    it.details().epochs().forEach(epoch -> epochs.put(epoch.startOffset(), epoch.epoch()));
+    description.details().epochs().forEach(epoch -> epochs.put(epoch.startOffset(), epoch.epoch()));
     return new ReplicaState(
-        it.partition().partition(),
-        it.brokerId(),
-        it.leader(),
-        it.leaderEpoch(),
-        it.lastEpoch(),
-        it.startOffset(),
-        it.endOffset(),
-        it.highWatermark(),
-        it.truncatedRecords(),
-        it.refusedBatches(),
-        it.failure(),
+        description.partition().partition(),
+        description.brokerId(),
+        description.leader(),
+        description.leaderEpoch(),
+        description.lastEpoch(),
+        description.startOffset(),
+        description.endOffset(),
+        description.highWatermark(),
+        description.truncatedRecords(),
+        description.refusedBatches(),
+        description.failure(),
         Collections.unmodifiableNavigableMap(epochs));
   }
 }

@@ -14,8 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes the results of one topic's records to the application's threads. A record keeps its memory
- * until its turn, which bounds the results that wait. Thread-safe.
+ * Completes the futures and runs the callbacks of one topic's sent records on application threads,
+ * so that application code cannot block the producer's actor. A record counts against the
+ * producer's buffer memory until its result is delivered, so slow callbacks cause backpressure.
+ * This class is thread-safe.
  */
 final class SendResultDispatcher {
   private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.PRODUCER);

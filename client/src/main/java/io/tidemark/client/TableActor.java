@@ -25,7 +25,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The actor that runs {@link TableCore}. */
+/**
+ * Keeps a {@code Table}, the in-memory map of each key's latest value in a topic, up to date. This
+ * actor performs the reads that {@link TableCore} requests, and publishes the changes to the {@link
+ * TableView} that the application reads.
+ */
 final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   sealed interface Command {}
 
@@ -146,8 +150,8 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   }
 
   private static boolean isDenied(Throwable failure) {
-    return failure instanceof TidemarkException it
-        && it.error() == ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    return failure instanceof TidemarkException known
+        && known.error() == ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   }
 
   private Behavior<Command> perform(List<TableEffect<K, V>> effects) {

@@ -20,7 +20,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The readers of one load of a table, and the decoding of their answers. Not thread-safe. */
+/**
+ * Fetches and deserializes the records of all partitions for a {@code Table}, the in-memory map of
+ * a topic's latest values. When the table must reload the topic, its actor replaces this object and
+ * ignores late responses to the old one. This class is not thread-safe.
+ */
 final class TableReaders<K, V> {
   private static final int LEAST_FETCH_BYTES = 1_024;
 

@@ -20,8 +20,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a table that its actor shares with the application: the values, the streams of
- * changes, and the calls that wait. Thread-safe; no application code runs when a future completes.
+ * Holds the current key-value pairs of a {@code Table}, which the table's actor updates and
+ * application threads read. It also serves the streams of changes, and the callers that wait for
+ * the table to catch up with its topic.
+ *
+ * <p>This class is thread-safe. It completes futures while holding its lock, so callers must move
+ * to another thread before they run application code.
  */
 final class TableView<K, V> {
   private static final int MAX_WAITING = 10_000;

@@ -29,7 +29,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The actor that runs {@link TransactionCore}. */
+/**
+ * Connects one transactional producer to the transaction and group coordinators. This actor
+ * performs the messaging and timers for {@link TransactionCore}, which decides how to begin, commit
+ * and abort transactions.
+ */
 final class TransactionActor extends AbstractBehavior<TransactionActor.Command> {
   sealed interface Command extends DeadLetterSuppression {}
 

@@ -3,8 +3,9 @@ package io.tidemark.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The offsets of one partition in one transaction. They must continue the committed ones without a
- * gap, because the commit of an offset passes all records before it.
+ * Checks that the consumed offsets that a transaction commits for one partition continue those of
+ * the previous transaction, in order and without a gap. Committing an offset marks all earlier
+ * records as processed, so a dropped or reordered message would break exactly-once processing.
  */
 final class TransactionOffsetRange {
   private final PartitionOffset first;

@@ -15,7 +15,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 
-/** Runs the transactions of one producer, one after the other. Thread-safe. */
+/**
+ * Queues the transactions of one producer and runs them one at a time, because a transactional ID
+ * can have only one open transaction. It begins each one, lets it write its records, and then
+ * commits it, or aborts it if anything has failed. This class is thread-safe.
+ */
 final class TransactionRunner {
   private static final int MAX_WAITING = 10_000;
   private static final TransactionEffect STOPPED =

@@ -2,7 +2,9 @@ package io.tidemark.client.internal;
 
 import java.util.concurrent.CompletionException;
 
-/** Finds the reason for the failure of a stage. */
+/**
+ * Unwraps the {@link CompletionException} around the failure of a {@code CompletionStage}.
+ */
 public final class FailureCauses {
   private FailureCauses() {}
 

@@ -8,15 +8,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Looks up the topics of a subscription until brokers know them, because a topic may be created a
- * little later. Reports each missing topic once. If brokers keep answering that a topic does not
- * exist, the search ends: the name is probably wrong.
+ * Decides how long a client keeps looking for topics that the brokers do not know yet, since a
+ * topic may be created shortly after the client starts. Each missing topic causes one warning after
+ * five seconds. Once brokers have denied its existence for 30 seconds, {@link #timeoutError}
+ * reports it, because the name is probably wrong.
  */
 public final class TopicDiscovery {
   private static final long ASK_NANOS = 1_000_000_000L;
 
   /** A new topic is not known to all brokers immediately. */
-  private static final long COMPLAIN_NANOS = 5_000_000_000L;
+  private static final long WARN_AFTER_NANOS = 5_000_000_000L;
 
   private static final long SEARCH_TIMEOUT_NANOS = 30_000_000_000L;
   public static final String NO_SUCH_TOPIC =
@@ -47,12 +48,12 @@ public final class TopicDiscovery {
   }
 
   public void described(String topic, boolean exists, long now) {
-    Missing each = missing.get(topic);
+    Missing missingTopic = missing.get(topic);
     if (exists) {
       missing.remove(topic);
-    } else if (each != null) {
-      each.reason = NO_SUCH_TOPIC;
-      each.deniedSince = each.deniedSince < 0 ? now : each.deniedSince;
+    } else if (missingTopic != null) {
+      missingTopic.reason = NO_SUCH_TOPIC;
+      missingTopic.deniedSince = missingTopic.deniedSince < 0 ? now : missingTopic.deniedSince;
     }
   }
 
@@ -71,12 +72,12 @@ public final class TopicDiscovery {
   /** Returns the complaints to report now, one per topic. */
   public List<String> errorsToReport(long now) {
     List<String> errorsToReport = new ArrayList<>();
-    if (now >= COMPLAIN_NANOS) {
+    if (now >= WARN_AFTER_NANOS) {
       missing.forEach(
-          (topic, each) -> {
-            if (!each.reported) {
-              each.reported = true;
-              errorsToReport.add("topic '%s': %s".formatted(topic, each.reason));
+          (topic, missingTopic) -> {
+            if (!missingTopic.reported) {
+              missingTopic.reported = true;
+              errorsToReport.add("topic '%s': %s".formatted(topic, missingTopic.reason));
             }
           });
     }

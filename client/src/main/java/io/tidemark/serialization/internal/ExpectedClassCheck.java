@@ -10,7 +10,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Keeps the writer of a record from choosing the class that its reader creates. Thread-safe. */
+/**
+ * Checks that a record's Akka serializer ID and manifest belong to the class that the consumer
+ * expects, before the record is deserialized. Otherwise anyone who can write to the topic could
+ * make consumers instantiate an arbitrary class. This class is thread-safe.
+ */
 public final class ExpectedClassCheck {
   private static final int MAX_MANIFEST_LENGTH = 500;
   private static final int MAX_ACCEPTED = 1_000;

@@ -7,7 +7,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;
 
-/** JSON for Scala's types. The module {@code scaladsl} provides it as a service. */
+/**
+ * Adds support for Scala's types to JSON serialization, without making this module depend on
+ * Jackson's Scala module. The module {@code scaladsl} provides the implementation through {@link
+ * ServiceLoader}.
+ */
 public interface ScalaSupport {
   /** Empty without that module. */
   Optional<ScalaSupport> FOUND =

@@ -151,7 +151,10 @@ public final class BrokerConnection {
     return open == null && waiting.add(outgoing);
   }
 
-  /** An older broker would close the connection for a request that it does not know. */
+  /**
+   * Sends the request, or fails it locally if the broker's release is too old to know it. That
+   * broker would close the connection, which would also fail all other requests.
+   */
   private void transmit(FramedConnection connection, Outgoing outgoing) {
     int version = connection.version();
     int needed =

@@ -86,7 +86,8 @@ final class ClientConnection implements FramedConnection.Handler, ClientMemoryLi
     } else {
       throw new IllegalArgumentException("a client sent a reply, but was not asked");
     }
-    // Only now, because an invalid request gets no answer that would free its memory.
+    // Count the memory only after decoding, because an invalid request gets no response that would
+    // release it.
     memory.addRequests(principal(), bytes + REQUEST_BYTES);
   }
 

@@ -168,7 +168,7 @@ public final class ConnectionsExtension implements Extension {
   /**
    * Starts to connect. If that fails, the returned connection closes.
    *
-   * @param opened gets the connection when both sides have authenticated. It must end the greeting
+   * @param opened gets the connection when both sides have authenticated. It must end the handshake
    *     before it returns
    * @throws IOException when the process has no socket left
    */
@@ -220,7 +220,9 @@ public final class ConnectionsExtension implements Extension {
         });
   }
 
-  /** Runs a short task on the thread of the greetings, unless the actor system has ended. */
+  /**
+   * Runs a short task on the handshake thread, unless the actor system has terminated.
+   */
   public void schedule(long delayNanos, Runnable task) {
     handshakeLoop.schedule(delayNanos, task);
   }

@@ -323,7 +323,8 @@ public final class DataChannels implements Extension, ActorMessageSender {
         route.connected(toPeer::ask);
       }
     }
-    // On another thread, because a route may be sending when its connection closes.
+    // Run this on another thread, because the connection may close while a route is sending and
+    // holds its lock.
     connection.closed().thenRunAsync(() -> closed(peer, toPeer), background);
   }
 

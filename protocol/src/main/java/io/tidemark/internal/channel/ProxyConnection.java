@@ -39,7 +39,7 @@ final class ProxyConnection implements FramedConnection.Unframed {
   private volatile FramedConnection open;
 
   /**
-   * @param greeting gets all bytes so far, and says whether the greeting is complete. It throws to
+   * @param greeting gets all bytes so far, and says whether the handshake is complete. It throws to
    *     refuse the caller
    */
   ProxyConnection(FramedConnection caller, Server server, Predicate<ByteBuffer> greeting) {

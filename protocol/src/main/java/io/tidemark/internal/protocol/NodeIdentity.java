@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * @param id of the broker
  * @param directory null for a client, and before the node has created it
  * @param address {@code host:port} of the node's actor system; empty for a client
- * @param voters the hash codes of the addresses in the node's setting, which fit into a greeting
+ * @param voters the hash codes of the addresses in the node's setting, which fit into a handshake
  * @param endOffset of the node's metadata log; {@link Long#MAX_VALUE} until it is recovered
  * @param registered null if the node's metadata has no registration of its directory
  */

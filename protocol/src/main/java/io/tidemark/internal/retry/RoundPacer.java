@@ -68,8 +68,9 @@ public final class RoundPacer {
   }
 
   /**
-   * On busy processors even the shortest round trip is long, and more rounds would keep it so. A
-   * network differs in that it explains a good part of the usual time.
+   * Returns whether the network, rather than the CPU, explains the round-trip time. On a busy CPU
+   * even the shortest round trip is long, and overlapping rounds would add to the load. The minimum
+   * must therefore be at least a third of the typical time.
    */
   private boolean mayOverlap() {
     return settings.farNanos() == 0 || (isFar() && 3 * roundTrips.least() >= roundTrips.usual());

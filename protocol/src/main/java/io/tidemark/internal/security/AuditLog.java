@@ -66,12 +66,12 @@ final class AuditLog {
   }
 
   private static Object textOf(Request<?> request) {
-    return request instanceof ControllerRequest.CreateTopic it && it.assignment().isEmpty()
+    return request instanceof ControllerRequest.CreateTopic create && create.assignment().isEmpty()
         ? "%s partitions, replication factor %s, settings %s"
             .formatted(
-                it.partitions(),
-                it.replicationFactor() == 0 ? "default" : it.replicationFactor(),
-                it.configs())
+                create.partitions(),
+                create.replicationFactor() == 0 ? "default" : create.replicationFactor(),
+                create.configs())
         : request;
   }
 

@@ -67,7 +67,10 @@ public final class ClientMemoryLimiter {
     memory.add(bytes);
   }
 
-  /** The other half is for the smallest answers, so that many readers cost nobody a connection. */
+  /**
+   * Returns the memory left for records in responses. Half of the limit is kept for minimal
+   * responses, so that a large number of consumers does not cause connections to be closed.
+   */
   public long roomForAnswers() {
     return limit() / 2 - memory.bytes();
   }

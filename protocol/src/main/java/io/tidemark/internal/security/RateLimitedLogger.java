@@ -20,7 +20,7 @@ public final class RateLimitedLogger {
   }
 
   /**
-   * @param message may contain text of a stranger
+   * @param message may contain text from an untrusted peer
    */
   public synchronized void warn(Supplier<String> message) {
     long now = System.nanoTime();

@@ -149,8 +149,8 @@ public final class RequestGate {
     if (request instanceof GroupRequest.CommitOffsets commit) {
       return commit.offsets().stream()
           .map(it -> RequiredPermission.topic(Operation.READ, topics.apply(it.partition())));
-    } else if (request instanceof GroupRequest.CommitInTransaction it) {
-      return Stream.concat(Stream.of(it.producer().access()), topicsOf(it.commit()));
+    } else if (request instanceof GroupRequest.CommitInTransaction transactional) {
+      return Stream.concat(Stream.of(transactional.producer().access()), topicsOf(transactional.commit()));
     } else if (request instanceof GroupRequest.DeleteOffsets deletion) {
       return deletion.partitions().stream()
           .map(it -> RequiredPermission.topic(Operation.READ, topics.apply(it)));
@@ -202,7 +202,7 @@ public final class RequestGate {
       Consumer<A> answer,
       Consumer<Consumer<A>> next) {
     long since = System.nanoTime();
-    // Now, because the leader moves the buffer's position.
+    // Take the size now, because the leader later moves the buffer's position.
     long produced = request instanceof ProduceRequest produce ? produce.batches().remaining() : 0;
     Count count = countOf(nameOf(request));
     Consumer<A> counted =

@@ -101,7 +101,7 @@ public record SecuritySettings(
   }
 
   /**
-   * Checks that strangers cannot reach a node that does not authenticate.
+   * Checks that other hosts cannot reach a node that does not authenticate.
    *
    * @return warnings about what stays open
    * @throws IllegalArgumentException when they can, and the settings do not allow it

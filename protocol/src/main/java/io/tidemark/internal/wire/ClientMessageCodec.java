@@ -116,14 +116,14 @@ public final class ClientMessageCodec {
 
   /** The answer of a broker that refuses the message; empty if its answer can have no reason. */
   public static Optional<Object> refusalOf(Object message, ErrorCode error, String reason) {
-    if (message instanceof ReplicaMessage.Ask it) {
+    if (message instanceof ReplicaMessage.Ask ask) {
       return Optional.of(
-          new ReplicaMessage.Reply(it.requestId(), it.request().refused(error, reason)));
-    } else if (message instanceof AskController it) {
+          new ReplicaMessage.Reply(ask.requestId(), ask.request().refused(error, reason)));
+    } else if (message instanceof AskController ask) {
       return Optional.of(
-          new ControllerAnswered(it.requestId(), it.request().refused(error, reason)));
-    } else if (message instanceof AskGroup it) {
-      return Optional.of(new GroupAnswered(it.requestId(), it.request().refused(error, reason)));
+          new ControllerAnswered(ask.requestId(), ask.request().refused(error, reason)));
+    } else if (message instanceof AskGroup ask) {
+      return Optional.of(new GroupAnswered(ask.requestId(), ask.request().refused(error, reason)));
     }
     return Optional.empty();
   }

@@ -174,8 +174,9 @@ public final class ControlSerializer extends SerializerWithStringManifest {
   }
 
   /**
-   * Akka handles the result itself, so no actor sees it. For an exception, Akka would log a stack
-   * trace, and another cluster could fill this node's log.
+   * Returns a harmless replacement for a message from another cluster. Akka handles {@link
+   * Identify} itself, so no actor sees it. Throwing instead would make Akka log a stack trace for
+   * each message.
    */
   private Identify dropped(String manifest, IdentityCheck.Rejection rejection) {
     if (rejection.lasts()) {

@@ -1,9 +1,11 @@
 package io.tidemark.client.internal.consumer;
 
 /**
- * Counts the stream stages that commit one consumer's offsets. A cancelled source cannot tell by
- * itself whether commits will follow: they do after {@code take}, but not after a kill switch at
- * the stream's end. Thread-safe.
+ * Counts the running stream stages that commit one consumer's offsets, so that a cancelled consumer
+ * knows whether to wait for more commits before it leaves its group. This class is thread-safe.
+ *
+ * <p>The cancellation alone does not tell: commits still follow after a {@code take} in the middle
+ * of the stream, but not after a kill switch at its end.
  */
 public final class ActiveCommitterCount {
   private int running;

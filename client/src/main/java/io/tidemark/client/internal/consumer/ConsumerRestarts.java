@@ -21,10 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Controls a consumer that is restarted after failures. Thread-safe.
+ * Implements {@code Consumer.restartOnFailures}: it restarts a failed consumer stream with a
+ * backoff, and forwards stop and shutdown requests to whichever consumer is current. This class is
+ * thread-safe.
  *
- * <p>Invariant: the stream always completes after a stop. Normally the consumer completes it by
- * draining. During a back-off, or if the drain fails, the kill switch completes it.
+ * <p>Invariant: the stream always completes after a stop. Normally the running consumer completes
+ * it. During a backoff, or if the consumer fails while stopping, a kill switch does.
  *
  * @param <C> the control of one run of the consumer
  */

@@ -4,8 +4,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Numbers the offsets of one run of a feed, so that a {@link io.tidemark.client.Committer} notices
- * a missing one. The offsets in the log have gaps of their own.
+ * Lets a {@link io.tidemark.client.Committer} notice that a stream has dropped or reordered a
+ * partition's records, in which case a commit could skip an unprocessed record. Log offsets cannot
+ * show this, because compaction and transactions leave gaps in them. This class therefore numbers
+ * the emitted records consecutively.
  */
 public final class OffsetGapDetector {
   private final AtomicLong passed = new AtomicLong();

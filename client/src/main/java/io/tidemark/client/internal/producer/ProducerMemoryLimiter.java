@@ -9,9 +9,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Limits the memory for a producer's records in all topics, from the send to the result.
- * Thread-safe. Each record reserves its memory before it is passed on. So when this is closed and
- * empty, no record is in flight.
+ * Enforces a producer's {@code buffer-memory} across all its topics. Each record reserves its size
+ * when it is sent, and releases it when its result is delivered. Closing the producer can therefore
+ * wait for all records by waiting until nothing is reserved. This class is thread-safe.
  */
 public final class ProducerMemoryLimiter {
   private record Waiter(long bytes, CompletableFuture<Boolean> granted) {}

@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Gathers the results of a session's calls, so that a batch changes its thread once. Thread-safe.
+ * Collects the callbacks of a {@link SessionClient}'s completed commands and queries, and hands
+ * them to the application's thread pool in batches, which saves a thread switch per reply. A reply
+ * that a running task of that pool may be blocked on bypasses the others, unless it must be
+ * delivered in order. This class is thread-safe.
  */
 final class CallbackBatcher {
   private final ElasticThreadPool pool;

@@ -7,9 +7,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * The memory of one client's calls, until their callbacks begin. Each partition has a queue of
- * commands and one of reads, and the longest is refused first. So a partition that hangs, or a
- * flood of reads, leaves room for the others. Thread-safe.
+ * Limits the memory of the commands and queries that wait in one {@link SessionClient}, from their
+ * submission until their callbacks start. This class is thread-safe.
+ *
+ * <p>Usage is counted separately for each partition's commands and queries, and the largest of
+ * these queues is refused first. An unavailable partition, or a flood of queries, therefore leaves
+ * room for the others.
  */
 final class OperationMemoryLimiter {
   private static final long MAX_BYTES = 144 << 20;

@@ -4,9 +4,13 @@ import io.tidemark.internal.memory.MemoryAccount;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The memory of one client's replies that wait for their callbacks. Without room, the client sends
- * nothing until they catch up. If none begins while callbacks have made further calls, they may be
- * waiting for those. Then the client goes on, and drops the large replies. Thread-safe.
+ * Limits the memory of the replies that wait for the application's callbacks in one {@link
+ * SessionClient}. This class is thread-safe.
+ *
+ * <p>The client stops sending when undelivered replies fill their memory. That can deadlock,
+ * because a callback may be blocked in {@code join()} on a request that the client has not sent. So
+ * after one second without progress, the client sends again. Above 32 MiB it then drops large
+ * replies, and those requests fail with a timeout.
  */
 final class ReplyMemoryLimiter {
   static final String REASON =
@@ -15,7 +19,9 @@ final class ReplyMemoryLimiter {
   /** A second. It counts ticks, so that a pause of the JVM does not look like a block. */
   static final int PATIENT_TICKS = 50;
 
-  /** The limit for calls bounds the smaller ones. */
+  /**
+   * Smaller replies are not counted, because the limit on pending operations already bounds them.
+   */
   private static final int LARGE_BYTES = 512;
 
   private static final long MIN_BYTES = 4 << 20;

@@ -39,7 +39,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.IntUnaryOperator;
 
-/** Calls the replicated state of one topic: the actor around {@link SessionCore}. Thread-safe. */
+/**
+ * Sends commands and queries to one state machine type or replicated journal. This class is
+ * thread-safe.
+ *
+ * <p>Callers add operations to a queue. An internal actor passes them to {@link SessionCore}, which
+ * batches and retries them, and performs its network I/O. The memory of both waiting operations and
+ * undelivered replies is limited.
+ */
 public final class SessionClient {
   /** A flood of calls must not keep the actor from its replies. */
   private static final int MAX_SUBMITTED = 4_096;
@@ -110,7 +117,10 @@ public final class SessionClient {
     }
   }
 
-  /** Until the actor has started, Akka throws on an interrupted thread. It would never wake. */
+  /**
+   * Notifies the actor with the thread's interrupt flag cleared. Until the actor has started, Akka
+   * throws on an interrupted thread, and the notification would be lost for good.
+   */
   private void wake() {
     boolean isInterrupted = Thread.interrupted();
     actor.tell(new Wake());

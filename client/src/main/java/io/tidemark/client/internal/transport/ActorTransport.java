@@ -20,7 +20,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
-/** Reaches brokers through the actor system's transport, as nodes do. */
+/**
+ * Sends a client's requests to brokers over Akka's remoting and the data connections between nodes.
+ * It is for actor systems that are trusted like a node; other clients use {@link
+ * ClientPortTransport}.
+ */
 public final class ActorTransport implements BrokerTransport {
   private static final String ABSENT = "no broker runs at %s; its node may be starting or stopping";
 
@@ -60,7 +64,10 @@ public final class ActorTransport implements BrokerTransport {
         absence);
   }
 
-  /** The serializer replaces the answer of another cluster. */
+  /**
+   * Fails if the response came from another cluster, which the serializer signals by replacing it
+   * with an {@link Identify}.
+   */
   private static Object ofOwnCluster(Object answer) {
     if (answer instanceof Identify dropped) {
       throw new NoResponseException(ErrorCode.BROKER_NOT_AVAILABLE, dropped.messageId().toString());

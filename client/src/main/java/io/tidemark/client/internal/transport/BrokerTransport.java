@@ -7,7 +7,10 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** How a client's messages reach the broker at a {@code host:port}. They can be lost. */
+/**
+ * Delivers a client's messages to the broker at a {@code host:port}, either over Akka's remoting or
+ * through the broker's client port. Messages can be lost, so callers must retry.
+ */
 public interface BrokerTransport {
   void tell(String address, BrokerMessage message);
 

@@ -24,12 +24,18 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Reaches brokers through their client ports, with one connection to each. Thread-safe. */
+/**
+ * Sends the requests of a client outside of the Akka cluster to the brokers' client ports. It opens
+ * one TCP connection per broker on demand, and reconnects after a failure. This class is
+ * thread-safe.
+ */
 public final class ClientPortTransport implements BrokerTransport {
   /** After a connection has ended, requests fail for this long before the next one is opened. */
   private static final long RECONNECT_NANOS = 100_000_000;
 
-  /** An address counts as dead for this long after a failure. It exceeds the time of a greeting. */
+  /**
+   * How long an address counts as unreachable after a failure. This exceeds the handshake timeout.
+   */
   private static final long DEAD_NANOS = 10_000_000_000L;
 
   private final ConnectionsExtension connections;
@@ -141,7 +147,11 @@ public final class ClientPortTransport implements BrokerTransport {
     }
   }
 
-  /** Also tries the addresses that it knows nothing about, so that a later call can tell. */
+  /**
+   * Returns whether all other bootstrap addresses have recently failed and no connection is open,
+   * so that the client may switch to a restored cluster. It also connects to the untried addresses,
+   * so that a later call can decide.
+   */
   private boolean isClusterGone(String successor) {
     noteFailures();
     long now = System.nanoTime();

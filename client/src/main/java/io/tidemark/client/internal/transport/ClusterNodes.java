@@ -22,7 +22,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The addresses of a cluster's brokers, and how clients on any node send them requests. */
+/**
+ * The entry point through which a client's producers, consumers and admin operations reach brokers.
+ * Requests that any broker can answer, such as topic lookups, rotate through the bootstrap
+ * addresses and avoid brokers that have recently not responded. Other requests go to the address
+ * that the caller gives.
+ */
 public final class ClusterNodes {
 
   /** How long other brokers are preferred to one that did not answer. */
@@ -45,8 +50,8 @@ public final class ClusterNodes {
   private final Map<String, Long> silentSince = new ConcurrentHashMap<>();
 
   private final LastSeenLeaderEpochs epochs = new LastSeenLeaderEpochs();
-  private final SharedTopicLookups shared = new SharedTopicLookups();
-  private final TopicLookupThrottle paced;
+  private final SharedTopicLookups sharedLookups = new SharedTopicLookups();
+  private final TopicLookupThrottle lookupThrottle;
   private volatile boolean isClosed;
   private volatile long restoringUntil = System.nanoTime();
 
@@ -66,7 +71,7 @@ public final class ClusterNodes {
     }
     this.transport = transport;
     this.bootstrap = List.copyOf(bootstrap);
-    this.paced =
+    this.lookupThrottle =
         new TopicLookupThrottle(
             topic -> lookUp(topic, this.bootstrap.size(), new CompletableFuture<>()),
             nanos -> CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run));
@@ -122,13 +127,13 @@ public final class ClusterNodes {
    * Asks one broker after the other until one can describe the topic. Sends no reply when none can.
    */
   public void describe(String topic, ActorRef<TopicDescribed> replyTo) {
-    paced.get(topic, System.nanoTime()).thenAccept(replyTo::tell);
+    lookupThrottle.get(topic, System.nanoTime()).thenAccept(replyTo::tell);
   }
 
-  /** Like {@link #describe}, but the answer may be that of a look-up that began a moment ago. */
+  /** Like {@link #describe}, but the answer may be that of a lookup that began a moment ago. */
   public void describeShared(String topic, ActorRef<TopicDescribed> replyTo) {
-    shared
-        .get(topic, System.nanoTime(), () -> paced.get(topic, System.nanoTime()))
+    sharedLookups
+        .get(topic, System.nanoTime(), () -> lookupThrottle.get(topic, System.nanoTime()))
         .thenAccept(replyTo::tell);
   }
 
@@ -201,11 +206,11 @@ public final class ClusterNodes {
   }
 
   private static ErrorCode errorOf(Object answered) {
-    if (answered instanceof ControllerAnswered it) {
-      return it.response().error();
+    if (answered instanceof ControllerAnswered controller) {
+      return controller.response().error();
     }
-    if (answered instanceof TopicsListed it) {
-      return it.error();
+    if (answered instanceof TopicsListed listed) {
+      return listed.error();
     }
     return answered instanceof TopicDescribed it ? it.error() : ErrorCode.NONE;
   }
@@ -236,15 +241,15 @@ public final class ClusterNodes {
     long now = System.nanoTime();
     silentSince.values().removeIf(since -> now - since >= SILENCE_NANOS);
     for (int i = 0; i < bootstrap.size(); i++) {
-      String address = turn();
+      String address = nextInRotation();
       if (silentSince.getOrDefault(address, now + 1) - now > 0) {
         return address;
       }
     }
-    return turn();
+    return nextInRotation();
   }
 
-  private String turn() {
+  private String nextInRotation() {
     return bootstrap.get(Math.floorMod(next.getAndIncrement(), bootstrap.size()));
   }
 }

@@ -14,9 +14,12 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Repeats a request, also at other brokers, until it gets a final answer or the time is up. Earlier
- * attempts stay open, and the first final answer counts. The time begins again while a new cluster
- * restores itself.
+ * Retries a client's metadata or admin request, on other brokers if necessary, until it gets a
+ * response that needs no retry or its timeout expires.
+ *
+ * <p>Earlier attempts stay open, so a slow broker's response still counts. The timeout restarts
+ * whenever a broker reports that the cluster is being restored from a backup, so that a starting
+ * application waits for the restore.
  */
 public final class RequestRetrier {
   private static final long PAUSE_MS = 50;
@@ -123,7 +126,7 @@ public final class RequestRetrier {
       if (result.isDone()) {
         return;
       }
-      // The time-out completes a copy, so that a later answer is still handled.
+      // The timeout completes a copy, so that a later answer is still handled.
       attempt
           .apply(this::left)
           .handle(this::answered)
@@ -140,8 +143,8 @@ public final class RequestRetrier {
 
     /** Returns whether the call has ended. */
     boolean answered(T answer, Throwable failure) {
-      if (FailureCauses.cause(failure) instanceof NoResponseException it
-          && it.error() == ErrorCode.RESTORING) {
+      if (FailureCauses.cause(failure) instanceof NoResponseException cause
+          && cause.error() == ErrorCode.RESTORING) {
         until.restart();
       }
       boolean isLate = left().toMillis() < PAUSE_MS;

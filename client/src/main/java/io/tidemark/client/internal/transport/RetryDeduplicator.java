@@ -15,9 +15,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Lets a retry share the answer of the same request, if that still waits on a live connection. A
- * broker delays a client that is above its quota. Each retry would use more of it, and make the
- * next delay longer. Thread-safe.
+ * Avoids resending a produce or fetch request that is still pending on the same connection, and
+ * gives the retry the original's response instead. This class is thread-safe.
+ *
+ * <p>A broker delays a client that exceeds its quota, which can trigger the client's retries.
+ * Sending them would use even more of the quota and make the next delay longer.
  */
 final class RetryDeduplicator {
   /**

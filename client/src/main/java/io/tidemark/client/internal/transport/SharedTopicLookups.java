@@ -7,12 +7,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Lets the readers of a topic share their look-ups. Each idle reader checks five times a second
- * whether its leader has changed, and each answer describes all partitions. Thread-safe.
+ * Lets a client's partition readers share one metadata request for their topic. Each idle reader
+ * checks five times a second whether its leader has changed, and each response describes all
+ * partitions, so the cost would otherwise grow quadratically with their number. This class is
+ * thread-safe.
  */
 public final class SharedTopicLookups {
   /**
-   * Readers share a look-up for this long after it has started. So they may learn of a new leader
+   * Readers share a lookup for this long after it has started. So they may learn of a new leader
    * this much later.
    */
   public static final long SHARED_NANOS = 20_000_000;
@@ -23,7 +25,7 @@ public final class SharedTopicLookups {
 
   /**
    * @param now monotonic time in nanoseconds
-   * @param start starts a new look-up, and must not block
+   * @param start starts a new lookup, and must not block
    */
   synchronized CompletionStage<TopicDescribed> get(
       String topic, long now, Supplier<CompletionStage<TopicDescribed>> start) {

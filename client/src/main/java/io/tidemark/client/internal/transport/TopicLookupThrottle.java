@@ -10,11 +10,14 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 
 /**
- * Limits how many partitions a client has described a second. Each producer and reader that waits
- * looks up its whole topic five times a second. With thousands of partitions, these look-ups would
- * keep a slow cluster from recovering. Thread-safe.
+ * Limits the rate of a client's topic metadata requests, weighted by each topic's number of
+ * partitions. This class is thread-safe.
  *
- * <p>Invariant: an answer is from a look-up that began after the request.
+ * <p>Every waiting producer and reader looks up its topic five times a second. With thousands of
+ * partitions, that load could keep a slow cluster from recovering.
+ *
+ * <p>Invariant: a caller gets the result of a lookup that started after its request, never a cached
+ * one.
  */
 final class TopicLookupThrottle {
   static final int PARTITIONS_PER_SECOND = 5_000;
@@ -33,7 +36,7 @@ final class TopicLookupThrottle {
   private long freeAt;
 
   /**
-   * @param lookUp starts a look-up, and must not block
+   * @param lookUp starts a lookup, and must not block
    * @param later runs a task after so many nanoseconds
    */
   TopicLookupThrottle(
@@ -43,7 +46,7 @@ final class TopicLookupThrottle {
   }
 
   /**
-   * The first look-up of a topic never waits. The others may use up the budget of a second at once.
+   * The first lookup of a topic never waits. The others may use up the budget of a second at once.
    *
    * @param now monotonic time in nanoseconds
    */

@@ -96,7 +96,7 @@ public final class NodeJournal implements JournalPartitions {
   private final List<MemoryAdmissionQueue> pages;
 
   /**
-   * @param needed runs before each call
+   * @param ensureHosted runs before each call
    */
   NodeJournal(
       JournalTopic journal,

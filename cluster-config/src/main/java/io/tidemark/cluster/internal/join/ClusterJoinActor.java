@@ -150,7 +150,8 @@ public final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Co
 
   private void ask(String address) {
     String path = addressAt(address) + "/system/" + NAME;
-    // Not a ref: if the actor did not run at the first message, the ref may never reach it.
+    // Use a selection, because a ref that is first used before the remote actor has started may
+    // never reach it.
     Adapter.toClassic(getContext().getSystem())
         .actorSelection(path)
         .tell(new Ask(getContext().getSelf().narrow()), akka.actor.ActorRef.noSender());

@@ -109,10 +109,10 @@ public final class JoinGuardMailbox
     private CompletionStage<Boolean> ask(String joiner, ClusterIdentityCheck own) {
       return Patterns.ask(system.actorSelection(joiner), new Identify(own.self().encode()), ANSWER)
           .thenApply(
-              it ->
-                  it instanceof byte[] peer
+              reply ->
+                  reply instanceof byte[] peer
                       ? accepts(own, peer, false)
-                      : it instanceof ActorIdentity);
+                      : reply instanceof ActorIdentity);
     }
 
     void answer(byte[] member, ActorRef replyTo) {
@@ -131,9 +131,9 @@ public final class JoinGuardMailbox
       rejection
           .filter(IdentityCheck.Rejection::lasts)
           .ifPresent(
-              it ->
+              lasting ->
                   log.warn(
-                      () -> "This node forms no Akka cluster with another one: " + it.reason()));
+                      () -> "This node forms no Akka cluster with another one: " + lasting.reason()));
       return rejection.isEmpty();
     }
 

@@ -43,8 +43,8 @@ public record IndexKey(StreamId.Kind kind, Attribute by, String name) {
         : 31 * (31 * name.hashCode() + kind.name().hashCode()) + by.name().hashCode();
   }
 
-  static void write(FieldWriter out, IndexKey it) {
-    out.text(it.kind.name()).text(it.by.name()).text(it.name);
+  static void write(FieldWriter out, IndexKey key) {
+    out.text(key.kind.name()).text(key.by.name()).text(key.name);
   }
 
   static IndexKey read(FieldReader in) {

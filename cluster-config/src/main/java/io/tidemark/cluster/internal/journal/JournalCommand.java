@@ -130,20 +130,20 @@ public sealed interface JournalCommand {
   }
 
   private void write(FieldWriter out) {
-    if (this instanceof Append it) {
-      out.number(1).text(it.key()).number(it.number()).number(it.offset()).number(it.since());
+    if (this instanceof Append append) {
+      out.number(1).text(append.key()).number(append.number()).number(append.offset()).number(append.since());
       out.list(
-          it.entries(),
+          append.entries(),
           (to, e) ->
               to.number(e.number()).number(e.keepFrom()).number(e.previous()).bytes(e.value()));
-    } else if (this instanceof Purge it) {
-      out.number(2).text(it.persistenceId()).text(it.stateTag());
-    } else if (this instanceof Recover it) {
-      out.number(4).text(it.key());
-    } else if (this instanceof WithDeadline it) {
-      it.command().write(out.number(5).number(it.deadlineMs()));
-    } else if (this instanceof SetCompactionLimit it) {
-      out.number(3).text(it.reader()).number(it.offset());
+    } else if (this instanceof Purge purge) {
+      out.number(2).text(purge.persistenceId()).text(purge.stateTag());
+    } else if (this instanceof Recover recover) {
+      out.number(4).text(recover.key());
+    } else if (this instanceof WithDeadline timed) {
+      timed.command().write(out.number(5).number(timed.deadlineMs()));
+    } else if (this instanceof SetCompactionLimit limit) {
+      out.number(3).text(limit.reader()).number(limit.offset());
     } else {
       throw new IllegalArgumentException("unknown command " + this);
     }

@@ -63,11 +63,11 @@ public sealed interface JournalRecord {
       implements JournalRecord {
     public static final SnapshotRange ALL = new SnapshotRange(0, Long.MAX_VALUE, 0, Long.MAX_VALUE);
 
-    public boolean contains(SnapshotPart it) {
-      return minSequenceNr <= it.sequenceNr()
-          && it.sequenceNr() <= maxSequenceNr
-          && minTimestamp <= it.timestamp()
-          && it.timestamp() <= maxTimestamp;
+    public boolean contains(SnapshotPart part) {
+      return minSequenceNr <= part.sequenceNr()
+          && part.sequenceNr() <= maxSequenceNr
+          && minTimestamp <= part.timestamp()
+          && part.timestamp() <= maxTimestamp;
     }
   }
 
@@ -82,24 +82,24 @@ public sealed interface JournalRecord {
 
   default ByteBuffer encode() {
     FieldWriter out = new FieldWriter();
-    if (this instanceof Events it) {
-      out.number(1).number(it.node()).list(it.events(), StoredEvent::write);
-    } else if (this instanceof EventsDeleted it) {
-      out.number(2).number(it.toSequenceNr());
-    } else if (this instanceof SnapshotPart it) {
-      out.number(3).number(it.sequenceNr()).number(it.timestamp());
-      out.number(it.index()).number(it.count()).rest(it.bytes());
-    } else if (this instanceof SnapshotRange it) {
-      out.number(4).number(it.minSequenceNr()).number(it.maxSequenceNr());
-      out.number(it.minTimestamp()).number(it.maxTimestamp());
-    } else if (this instanceof State it) {
-      out.number(5).number(it.node()).number(it.revision()).number(it.timestamp()).text(it.tag());
-      SerializedPayload.writeOptional(out, it.value());
-    } else if (this instanceof LargeValuePart it) {
-      out.number(6).rest(it.bytes());
-    } else if (this instanceof LargeValueCommit it) {
-      out.number(7).number(it.firstPart()).number(it.lastPart()).number(it.migrated() ? 1 : 0);
-      out.list(it.tags(), FieldWriter::text);
+    if (this instanceof Events write) {
+      out.number(1).number(write.node()).list(write.events(), StoredEvent::write);
+    } else if (this instanceof EventsDeleted deletion) {
+      out.number(2).number(deletion.toSequenceNr());
+    } else if (this instanceof SnapshotPart part) {
+      out.number(3).number(part.sequenceNr()).number(part.timestamp());
+      out.number(part.index()).number(part.count()).rest(part.bytes());
+    } else if (this instanceof SnapshotRange range) {
+      out.number(4).number(range.minSequenceNr()).number(range.maxSequenceNr());
+      out.number(range.minTimestamp()).number(range.maxTimestamp());
+    } else if (this instanceof State state) {
+      out.number(5).number(state.node()).number(state.revision()).number(state.timestamp()).text(state.tag());
+      SerializedPayload.writeOptional(out, state.value());
+    } else if (this instanceof LargeValuePart part) {
+      out.number(6).rest(part.bytes());
+    } else if (this instanceof LargeValueCommit commit) {
+      out.number(7).number(commit.firstPart()).number(commit.lastPart()).number(commit.migrated() ? 1 : 0);
+      out.list(commit.tags(), FieldWriter::text);
     } else {
       throw new IllegalArgumentException("unknown record " + this);
     }

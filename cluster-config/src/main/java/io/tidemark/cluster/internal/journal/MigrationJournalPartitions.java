@@ -37,8 +37,8 @@ public record MigrationJournalPartitions(JournalPartitions streams) implements J
   public CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command) {
     return streams.run(
         partition,
-        command instanceof Append it
-            ? new Append(it.key(), it.number(), it.offset(), SINCE, it.entries())
+        command instanceof Append append
+            ? new Append(append.key(), append.number(), append.offset(), SINCE, append.entries())
             : command);
   }
 

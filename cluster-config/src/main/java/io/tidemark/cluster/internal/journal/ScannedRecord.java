@@ -124,10 +124,10 @@ public record ScannedRecord(
     return terms;
   }
 
-  static void write(FieldWriter out, ScannedRecord it) {
-    out.text(it.id.key()).number(it.offset).number(it.epoch);
-    out.number(it.link.previous()).number(it.link.number());
-    out.text(it.status.name()).bytes(it.value);
+  static void write(FieldWriter out, ScannedRecord record) {
+    out.text(record.id.key()).number(record.offset).number(record.epoch);
+    out.number(record.link.previous()).number(record.link.number());
+    out.text(record.status.name()).bytes(record.value);
   }
 
   static ScannedRecord read(FieldReader in) {

@@ -10,16 +10,16 @@ import java.util.Optional;
  * needs to deserialize it.
  */
 public record SerializedPayload(int serializerId, String manifest, ByteBuffer bytes) {
-  public static void write(FieldWriter out, SerializedPayload it) {
-    out.number(it.serializerId).text(it.manifest).bytes(it.bytes);
+  public static void write(FieldWriter out, SerializedPayload payload) {
+    out.number(payload.serializerId).text(payload.manifest).bytes(payload.bytes);
   }
 
   public static SerializedPayload read(FieldReader in) {
     return new SerializedPayload((int) in.number(), in.text(), in.bytes());
   }
 
-  public static void writeOptional(FieldWriter out, Optional<SerializedPayload> it) {
-    out.list(it.stream().toList(), SerializedPayload::write);
+  public static void writeOptional(FieldWriter out, Optional<SerializedPayload> payload) {
+    out.list(payload.stream().toList(), SerializedPayload::write);
   }
 
   public static Optional<SerializedPayload> readOptional(FieldReader in) {

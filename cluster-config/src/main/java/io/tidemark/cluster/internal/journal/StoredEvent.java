@@ -23,11 +23,11 @@ public record StoredEvent(
     Optional<SerializedPayload> metadata) {
 
   /** With its own length, so that a later release can add fields. */
-  static void write(FieldWriter to, StoredEvent it) {
-    FieldWriter out = new FieldWriter().number(it.sequenceNr).number(it.timestamp);
-    out.text(it.writer).text(it.adapterManifest).list(it.tags, FieldWriter::text);
-    SerializedPayload.write(out, it.payload);
-    SerializedPayload.writeOptional(out, it.metadata);
+  static void write(FieldWriter to, StoredEvent event) {
+    FieldWriter out = new FieldWriter().number(event.sequenceNr).number(event.timestamp);
+    out.text(event.writer).text(event.adapterManifest).list(event.tags, FieldWriter::text);
+    SerializedPayload.write(out, event.payload);
+    SerializedPayload.writeOptional(out, event.metadata);
     to.bytes(out.toBuffer());
   }
 

@@ -99,9 +99,9 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
 
   @Override
   public void ask(Caller caller, BrokerMessage request, int bytes, Consumer<Object> answer) {
-    if (request instanceof DescribeTopic it) {
-      broker.describeTopic(caller, it.topic(), found -> answer.accept(withClientPorts(found)));
-    } else if (request instanceof ListTopics it) {
+    if (request instanceof DescribeTopic describe) {
+      broker.describeTopic(caller, describe.topic(), found -> answer.accept(withClientPorts(found)));
+    } else if (request instanceof ListTopics list) {
 
       // The error says whether the broker's metadata is current.
       broker.describeTopic(
@@ -111,21 +111,21 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
               answer.accept(
                   new TopicsListed(
                       broker.image().backups().isClosed() ? ErrorCode.RESTORING : found.error(),
-                      topics(caller, it.after()))));
-    } else if (request instanceof DescribeReplica it) {
-      describe(caller, it.partition(), answer);
-    } else if (request instanceof AskController it) {
+                      topics(caller, list.after()))));
+    } else if (request instanceof DescribeReplica describe) {
+      describe(caller, describe.partition(), answer);
+    } else if (request instanceof AskController ask) {
       control(
           caller,
-          it.request(),
+          ask.request(),
           bytes,
-          response -> answer.accept(new ControllerAnswered(it.requestId(), response)));
-    } else if (request instanceof AskGroup it) {
+          response -> answer.accept(new ControllerAnswered(ask.requestId(), response)));
+    } else if (request instanceof AskGroup ask) {
 
       CompletableFuture<GroupResponse> once = new CompletableFuture<>();
       once.thenAccept(
-          response -> answer.accept(new GroupAnswered(it.requestId(), response.forNativeClient())));
-      broker.group(caller, it.request(), once::complete);
+          response -> answer.accept(new GroupAnswered(ask.requestId(), response.forNativeClient())));
+      broker.group(caller, ask.request(), once::complete);
       once.completeOnTimeout(NO_COORDINATOR, MAX_WAIT_MS, TimeUnit.MILLISECONDS);
     } else {
       throw new IllegalArgumentException("clients cannot send " + request);

@@ -84,8 +84,8 @@ final class ClientPorts {
     Consumer<String> keysFailed =
         it -> failures.reportBriefly("Reading the changed files of tidemark.kafka.tls", it);
     kafka.ifPresent(
-        it ->
+        port ->
             ready.thenRun(
-                it.prepare(brokerId, broker, quotas, memory, failureMonitor::start, keysFailed)));
+                port.prepare(brokerId, broker, quotas, memory, failureMonitor::start, keysFailed)));
   }
 }

@@ -518,7 +518,8 @@ public final class Node implements Extension {
       directory.record(newer.versions().level());
       directory.recordTime(ClusterClock.get(system).believedMs());
     }
-    // Before its registration, a node of a fork still reads the original's metadata.
+    // Wait for the registration, because until then a node of a forked cluster still sees the
+    // original cluster's metadata.
     if (!released.isDone()
         && metadataCache.isRegistered(newer)
         && !newer.topicsById().isEmpty()

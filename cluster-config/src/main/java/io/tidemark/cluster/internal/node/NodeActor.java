@@ -129,7 +129,8 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
   }
 
   /**
-   * Its log is damaged, and may be readable later. The member itself retries after other failures.
+   * Restarts the quorum member with a backoff, because its damaged log may become readable again.
+   * The member retries other failures by itself.
    */
   private Behavior<Command> onControllerTerminated(Terminated terminated) {
     FatalFailureMonitor failureMonitor = FatalFailureMonitor.get(getContext().getSystem());

@@ -36,8 +36,8 @@ public final class NodeLogger extends Slf4jLogger {
   public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object event) {
     super.aroundReceive(
         receive,
-        event instanceof Logging.Warning it && isExpected(String.valueOf(it.message()))
-            ? new Logging.Debug(it.logSource(), it.logClass(), it.message())
+        event instanceof Logging.Warning warning && isExpected(String.valueOf(warning.message()))
+            ? new Logging.Debug(warning.logSource(), warning.logClass(), warning.message())
             : event);
   }
 

@@ -46,7 +46,7 @@ final class SlowLifecycleLogger {
   private volatile String stop;
 
   /**
-   * @param first the time until the first line
+   * @param initialDelay the time until the first line
    */
   SlowLifecycleLogger(ActorSystem<?> system, int brokerId, Duration initialDelay) {
     this.failureMonitor = FatalFailureMonitor.get(system);

@@ -54,7 +54,7 @@ public final class NodeReplicas {
   /** Null without an object store. */
   private final NodeObjectStore archive;
 
-  /** Null before the start and after the hand-over. */
+  /** Null before the start and after the handover. */
   private volatile ReplicaSharding shards;
 
   public NodeReplicas(
@@ -143,7 +143,7 @@ public final class NodeReplicas {
     }
   }
 
-  /** Call it after the hand-over: the shard region cannot stop while messages wait in it. */
+  /** Call it after the handover: the shard region cannot stop while messages wait in it. */
   public void stopStarting() {
     shards = null;
   }

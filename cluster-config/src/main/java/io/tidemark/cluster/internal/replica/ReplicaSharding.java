@@ -40,7 +40,7 @@ public final class ReplicaSharding {
 
   /**
    * The application's settings must not make the replicas depend on its journal or its leases. Its
-   * role and its time-outs still apply.
+   * role and its timeouts still apply.
    */
   private static final Config OWN_SETTINGS =
       ConfigFactory.parseString(

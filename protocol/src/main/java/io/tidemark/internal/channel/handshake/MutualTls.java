@@ -29,7 +29,7 @@ public final class MutualTls {
 
   private static final Integer IP_ADDRESS = 7;
 
-  /** Java parses these without a look-up in the DNS, which could block. */
+  /** Java parses these without a lookup in the DNS, which could block. */
   private static final Pattern LITERAL =
       Pattern.compile(
           "((25[0-5]|2[0-4]\\d|1?\\d?\\d)(\\.(?!$)|$)){4}|\\[?[0-9a-fA-F]*:[0-9a-fA-F:.]+]?");
@@ -88,7 +88,8 @@ public final class MutualTls {
     SSLParameters parameters = engine.getSSLParameters();
     parameters.setProtocols(new String[] {"TLSv1.3"});
     parameters.setCipherSuites(new String[] {"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384"});
-    // The greeting checks the hosts of nodes. A client's certificate names none.
+    // Tidemark's handshake checks the host names of nodes itself, because a client's certificate
+    // has none.
     parameters.setEndpointIdentificationAlgorithm("");
     engine.setSSLParameters(parameters);
     return engine;

@@ -60,7 +60,7 @@ public final class ServerHandshake implements FramedConnection.Handler {
   }
 
   private void greeted(FrameFormat.Hello hello) {
-    // Another node may have had this port before.
+    // Check the intended receiver, because the caller may expect a node that used this port before.
     if (!hello.port().equals(port.toString())
         || !hello.to().isEmpty() && !hello.to().equals(own.self())) {
       throw new IllegalArgumentException(

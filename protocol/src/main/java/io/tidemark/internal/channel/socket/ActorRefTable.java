@@ -37,7 +37,7 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
   private final List<ActorRef<?>> received = new ArrayList<>();
 
   /**
-   * @param ends the two nodes; a connection accepts only refs of their actors
+   * @param endpoints the two nodes; a connection accepts only refs of their actors
    * @param send sends a frame after all earlier ones; any thread calls it
    */
   public ActorRefTable(
@@ -60,8 +60,8 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
   private synchronized int announce(ActorRef<?> ref) {
     return sentRefs.computeIfAbsent(
         ref,
-        it -> {
-          send.accept(FrameFormat.ref(resolver.toSerializationFormat(it)));
+        newRef -> {
+          send.accept(FrameFormat.ref(resolver.toSerializationFormat(newRef)));
           return next.getAndIncrement();
         });
   }

@@ -115,7 +115,7 @@ public final class FrameFormat {
   }
 
   /**
-   * @throws IllegalArgumentException when this is not a greeting
+   * @throws IllegalArgumentException when this is not a handshake
    */
   public static Hello hello(ByteBuffer body) {
     if (body.remaining() < 5 || body.getInt() != MAGIC) {

@@ -33,7 +33,9 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   /** After so many reads, the other connections have their turn. */
   private static final int MAX_READS = 4;
 
-  /** Small, because strangers can make us hold one such read for each connection. */
+  /**
+   * Kept small, because an unauthenticated peer can make each connection buffer one such read.
+   */
   private static final int UNFRAMED_BYTES = 32 << 10;
 
   /** Receives the frames, on the loop's thread. An exception closes the connection. */
@@ -72,7 +74,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   private volatile Handler handler;
   private volatile SelectorLoop loop;
 
-  /** The loop that serves it after the greeting; null until then. */
+  /** The loop that serves it after the handshake; null until then. */
   private volatile SelectorLoop servingLoop;
 
   private SelectionKey key;
@@ -111,7 +113,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   }
 
   /**
-   * Starts the greeting, on the loop's thread.
+   * Starts the handshake, on the loop's thread.
    *
    * @param target where to connect; null for an accepted socket
    */
@@ -373,7 +375,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     version = agreed;
   }
 
-  /** The version of the protocol that the greeting has agreed on. */
+  /** The version of the protocol that the handshake has agreed on. */
   public int version() {
     return version;
   }

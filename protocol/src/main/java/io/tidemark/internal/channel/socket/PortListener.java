@@ -76,7 +76,7 @@ public final class PortListener implements SelectorLoop.Selectable {
    * Starts to accept connections.
    *
    * @param receiver gets each connection with the address of its node, or the name of its client.
-   *     It must end the greeting before it returns
+   *     It must end the handshake before it returns
    */
   public void accept(BiConsumer<FramedConnection, String> receiver) {
     opened = receiver;

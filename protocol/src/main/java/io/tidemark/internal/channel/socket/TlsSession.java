@@ -17,7 +17,9 @@ import javax.net.ssl.SSLSession;
  * the result of the next {@link #encrypt}.
  */
 public final class TlsSession {
-  /** A handshake carries certificates, so it cannot keep to the limit of a greeting. */
+  /**
+   * Larger than the limit for Tidemark's own handshake, because TLS exchanges certificates.
+   */
   private static final int MAX_HANDSHAKE_BYTES = 32 << 10;
 
   /**
@@ -34,7 +36,9 @@ public final class TlsSession {
 
   private final Supplier<SSLEngine> engines;
 
-  /** Created for the first bytes, so that a silent stranger costs nothing. */
+  /**
+   * Created when the first bytes arrive, so that idle unauthenticated connections stay cheap.
+   */
   private SSLEngine engine;
 
   private ByteBuffer incompleteRecord = ByteBuffer.allocate(0);

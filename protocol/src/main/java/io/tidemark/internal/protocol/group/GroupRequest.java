@@ -93,7 +93,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
    *     the group has no members
    * @param generation 0 for a consumer that is not a member
    * @param version the assignment's version that the member applies. A version from before a
-   *     fail-over may be outdated and is rejected
+   *     failover may be outdated and is rejected
    * @param sequence increases with each commit of a member; an outdated commit is ignored
    * @param instanceId the group.instance.id of one of Kafka's clients; empty for none
    * @param legacy whether the version of Kafka's request lacks the errors of KIP-848

@@ -41,7 +41,7 @@ public sealed interface GroupResponse extends Response {
    * Answer to a heartbeat. With ILLEGAL_GENERATION, the heartbeat had an older generation and
    * changed nothing; the other fields contain the current state.
    *
-   * @param version increases with each change of the member's assignment, even across a fail-over
+   * @param version increases with each change of the member's assignment, even across a failover
    * @param partitions the partitions that the member may read; it must revoke all others. Null when
    *     the member already has this version
    * @param settled whether the member's assignment is complete and no partition moves from or to it
@@ -86,14 +86,14 @@ public sealed interface GroupResponse extends Response {
           error,
           groups.stream()
               .map(
-                  it ->
+                  group ->
                       new ListedGroup(
-                          it.id(),
+                          group.id(),
                           List.of(),
                           List.of(),
-                          it.state(),
-                          it.protocolType(),
-                          it.consumerEpoch()))
+                          group.state(),
+                          group.protocolType(),
+                          group.consumerEpoch()))
               .toList(),
           more);
     }

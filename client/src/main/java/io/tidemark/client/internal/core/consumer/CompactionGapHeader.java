@@ -7,8 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A reader adds this header to a record of machines if it has skipped offsets next to it. These
- * topics have no transactions, so only compaction causes that. The header is never stored.
+ * A record header that tells a consumer of a state machine's topic that compaction has removed
+ * neighbouring records, so that it may have missed events.
+ *
+ * <p>The client adds the header when it sees a gap in the offsets; it is never stored. These topics
+ * have no transactions, so compaction is the only possible cause of a gap.
  */
 public final class CompactionGapHeader {
   private static final String NAME = "tidemark.gap";

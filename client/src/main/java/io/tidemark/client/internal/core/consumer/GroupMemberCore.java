@@ -29,15 +29,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A consumer's membership in its group. It joins, sends heartbeats, starts reading assigned
- * partitions, and commits offsets. It returns a revoked partition after its records are processed
- * and committed. A pure core.
+ * Implements a consumer's side of the group protocol: joining, heartbeats, offset commits and
+ * leaving. It performs no I/O, and returns {@link GroupMemberEffect}s for the consumer's actor to
+ * carry out.
  *
- * <p>States: joining (generation 0) → member. It joins again when the coordinator no longer knows
- * it. From any state it can change to leaving, and then to left.
+ * <p>To avoid duplicates in a rebalance, it gives up a revoked partition only when the emitted
+ * records are committed or the drain timeout has passed. If the coordinator no longer knows the
+ * member, it stops reading and, unless it is transactional, joins again.
  *
- * <p>Invariants: at most one heartbeat and one commit are outstanding. The member no longer reads
- * partitions that its heartbeats do not list as held, and never commits offsets for them.
+ * <p>Invariants: at most one heartbeat and one commit are outstanding. The member neither reads nor
+ * commits a partition that it has reported as given up.
  */
 public final class GroupMemberCore {
   private static final long NANOS_PER_MS = 1_000_000;
@@ -45,8 +46,8 @@ public final class GroupMemberCore {
   private static final long BACK_OFF_NANOS = 100 * NANOS_PER_MS;
   private static final long LOOK_UP_NANOS = 200 * NANOS_PER_MS;
 
-  /** Outlasts the fail-over from a coordinator whose disk hangs, which takes up to 6 s. */
-  private static final long GOODBYE_NANOS = 8_000 * NANOS_PER_MS;
+  /** Outlasts the failover from a coordinator whose disk hangs, which takes up to 6 s. */
+  private static final long LEAVE_TIMEOUT_NANOS = 8_000 * NANOS_PER_MS;
 
   private static final class Reading {
     private boolean revoked;
@@ -72,7 +73,7 @@ public final class GroupMemberCore {
   private final RequestIdGenerator ids = new RequestIdGenerator(1);
   private final RetryState heartbeat = new RetryState(ids);
   private final RetryState committing = new RetryState(ids);
-  private final RetryState goodbye = new RetryState(ids);
+  private final RetryState leaveRequest = new RetryState(ids);
 
   /** The last one that was sent. */
   private CommitOffsets commit;
@@ -144,10 +145,10 @@ public final class GroupMemberCore {
       coordinatorEpoch = leaderEpoch;
       heartbeat.end(now);
       if (committing.isOpen()) {
-        takeBack(out);
+        requeueCommit(out);
       }
       committing.retryAt(now);
-      goodbye.retryAt(now);
+      leaveRequest.retryAt(now);
     }
     return step(now, out);
   }
@@ -236,9 +237,9 @@ public final class GroupMemberCore {
     } else if (committing.awaits(requestId)) {
       committing.end(committing.dueAt());
       commitAnswered(response, now, out);
-    } else if (goodbye.awaits(requestId) && response.error().isRetriable()) {
-      goodbye.retryAt(now + BACK_OFF_NANOS);
-    } else if (goodbye.awaits(requestId)) {
+    } else if (leaveRequest.awaits(requestId) && response.error().isRetriable()) {
+      leaveRequest.retryAt(now + BACK_OFF_NANOS);
+    } else if (leaveRequest.awaits(requestId)) {
       left(out);
     }
     return step(now, out);
@@ -314,13 +315,13 @@ public final class GroupMemberCore {
     generation = Heartbeat.JOIN;
     version = 0;
     heartbeat.end(0);
-    takeBack(out);
+    requeueCommit(out);
   }
 
   /**
    * Prepares to repeat the commit in progress, without partitions that the member no longer has.
    */
-  private void takeBack(List<GroupMemberEffect> out) {
+  private void requeueCommit(List<GroupMemberEffect> out) {
     committing.end(committing.dueAt());
     commits.notCommitted();
     dropUnassigned(out);
@@ -341,7 +342,7 @@ public final class GroupMemberCore {
       commits.committed().forEach(token -> out.add(new Committed(token)));
       return;
     }
-    takeBack(out);
+    requeueCommit(out);
     if (response.error() == ErrorCode.ILLEGAL_GENERATION) {
       committing.retryAt(now + BACK_OFF_NANOS);
       if (!heartbeat.isOpen()) {
@@ -384,7 +385,7 @@ public final class GroupMemberCore {
 
   /** A dead coordinator has a successor long before a request to it times out. */
   private void watchCoordinator(long now, List<GroupMemberEffect> out) {
-    boolean waits = !left && (heartbeat.isOpen() || committing.isOpen() || goodbye.isOpen());
+    boolean waits = !left && (heartbeat.isOpen() || committing.isOpen() || leaveRequest.isOpen());
     waitsSince = waits ? Math.min(waitsSince, now) : Long.MAX_VALUE;
     if (waits && now - waitsSince >= LOOK_UP_NANOS) {
       lookUp(now, out);
@@ -404,9 +405,9 @@ public final class GroupMemberCore {
     boolean unanswered = heartbeat.isLate(now);
     if (committing.isLate(now)) {
       if (commits.isInFlight(commit.offsets())) {
-        out.add(new Send(committing.send(now + answerNanos()), coordinator, commit));
+        out.add(new Send(committing.send(now + requestTimeoutNanos()), coordinator, commit));
       } else {
-        takeBack(out);
+        requeueCommit(out);
       }
       unanswered = true;
     }
@@ -445,7 +446,7 @@ public final class GroupMemberCore {
   }
 
   /** Short enough that one lost heartbeat does not end the session. */
-  private long answerNanos() {
+  private long requestTimeoutNanos() {
     return Math.min(LONGEST_ANSWER_NANOS, settings.sessionTimeoutMs() * NANOS_PER_MS / 3);
   }
 
@@ -457,8 +458,8 @@ public final class GroupMemberCore {
   }
 
   private void sendCommit(long now, List<GroupMemberEffect> out) {
-    boolean may = settings.isAlone() || generation != Heartbeat.JOIN;
-    if (may
+    boolean mayCommit = settings.isAlone() || generation != Heartbeat.JOIN;
+    if (mayCommit
         && coordinator >= 0
         && !committing.isOpen()
         && commits.hasNext()
@@ -471,7 +472,7 @@ public final class GroupMemberCore {
               version,
               ++commitSequence,
               commits.send());
-      out.add(new Send(committing.send(now + answerNanos()), coordinator, commit));
+      out.add(new Send(committing.send(now + requestTimeoutNanos()), coordinator, commit));
     }
   }
 
@@ -479,12 +480,12 @@ public final class GroupMemberCore {
     if (!heartbeat.isDue(now)) {
       return;
     }
-    if (settings.isAlone() || coordinator < 0 || goodbye.isOpen() || (leaving && held.isEmpty())) {
+    if (settings.isAlone() || coordinator < 0 || leaveRequest.isOpen() || (leaving && held.isEmpty())) {
       heartbeat.end(now);
     } else {
       out.add(
           new Send(
-              heartbeat.send(now + answerNanos()),
+              heartbeat.send(now + requestTimeoutNanos()),
               coordinator,
               new Heartbeat(
                   settings.groupId(),
@@ -502,7 +503,7 @@ public final class GroupMemberCore {
    * partitions until its session has ended, and each new coordinator starts that session anew.
    */
   private void sendLeave(long now, List<GroupMemberEffect> out) {
-    if (goodbye.isOpen()) {
+    if (leaveRequest.isOpen()) {
       repeatLeave(now, out);
     } else if (leaving
         && held.isEmpty()
@@ -510,7 +511,7 @@ public final class GroupMemberCore {
       if (settings.isAlone() || coordinatorEpoch < 0) {
         left(out);
       } else {
-        leaveAt = now + GOODBYE_NANOS;
+        leaveAt = now + LEAVE_TIMEOUT_NANOS;
         askToLeave(now, out);
       }
     }
@@ -519,14 +520,14 @@ public final class GroupMemberCore {
   private void repeatLeave(long now, List<GroupMemberEffect> out) {
     if (now >= leaveAt) {
       left(out);
-    } else if (goodbye.isDue(now)) {
+    } else if (leaveRequest.isDue(now)) {
       lookUp(now, out);
       askToLeave(now, out);
     }
   }
 
   private void askToLeave(long now, List<GroupMemberEffect> out) {
-    long id = goodbye.send(now + answerNanos() / 2);
+    long id = leaveRequest.send(now + requestTimeoutNanos() / 2);
     if (coordinator >= 0) {
       out.add(new Send(id, coordinator, new Leave(settings.groupId(), settings.memberId())));
     }

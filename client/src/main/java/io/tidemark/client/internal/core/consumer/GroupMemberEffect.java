@@ -5,7 +5,10 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupResponse.AssignedPartition;
 
-/** An action that a {@link GroupMemberCore} requests. */
+/**
+ * An action that {@link GroupMemberCore} asks the consumer's actor to perform, such as sending a
+ * request to the group coordinator or starting to read a partition.
+ */
 public sealed interface GroupMemberEffect {
 
   /** Find the leader of the group's partition of the internal topic. */

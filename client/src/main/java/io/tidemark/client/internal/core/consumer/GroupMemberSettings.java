@@ -3,6 +3,8 @@ package io.tidemark.client.internal.core.consumer;
 import java.util.List;
 
 /**
+ * The identity, subscription and timeouts with which a consumer takes part in its group.
+ *
  * @param memberId new for each membership; empty for a consumer that selects its partitions itself
  *     and only commits
  * @param heartbeatIntervalMs interval between heartbeats; five times shorter while partitions move

@@ -6,7 +6,11 @@ import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.record.RecordBatches;
 import java.nio.ByteBuffer;
 
-/** What the caller of a {@link ReaderCore} waits for. */
+/**
+ * The operation that a {@link ReaderCore} is currently performing on its partition: a fetch, an
+ * offset lookup or a deletion of records. It is kept so that the request can be built again for a
+ * retry or a new leader.
+ */
 sealed interface PendingRead {
   record Records(long offset, int lastEpoch, int maxBytes) implements PendingRead {
     /**

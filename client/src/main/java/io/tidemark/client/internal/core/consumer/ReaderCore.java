@@ -22,15 +22,16 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The pure core of a reader of one partition. It follows the partition's leader. It has one request
- * at a time: the caller asks for the next records after it has processed the last ones.
+ * Decides which replica a reader of one partition sends its requests to, and when it retries. It
+ * handles one request at a time, performs no I/O, and returns {@link ReaderEffect}s for its actor
+ * to carry out.
  *
- * <p>A reader with a rack is sent by the leader to a closer replica if one is in sync (KIP-392). If
- * that replica cannot answer, the reader asks the leader; only the leader can decide that an offset
- * is out of range. If the leader's disk fails, the reader tries the other replicas.
+ * <p>Requests normally go to the leader, which may redirect the reader to an in-sync replica in its
+ * rack (KIP-392). If that replica fails, the reader returns to the leader, which alone can decide
+ * that an offset is out of range. If the leader's disk fails, the reader tries the other replicas.
  *
  * <p>Invariant: the reader never asks a leader with an older epoch than it has read, or than its
- * group has committed (KIP-320). A deposed leader may still answer, but its log may end earlier.
+ * group has committed (KIP-320). A deposed leader may still respond, but its log may end too early.
  */
 public class ReaderCore {
   private static final long LOOK_UP_NANOS = 200_000_000;
@@ -42,8 +43,8 @@ public class ReaderCore {
   private static final int MAX_WAIT_MS = 500;
   private static final long ANSWER_NANOS = 2_000_000_000;
 
-  /** Longer than a cluster needs for a fail-over. */
-  private static final long COMPLAIN_NANOS = 5_000_000_000L;
+  /** Longer than a cluster needs for a failover. */
+  private static final long WARN_AFTER_NANOS = 5_000_000_000L;
 
   /**
    * How long a missing partition is tolerated, because a topic may be created after its readers
@@ -66,7 +67,7 @@ public class ReaderCore {
   private long leaderOnlyUntil;
 
   /** Replicas that could not return the wanted records after the leader's disk failed. */
-  private final Set<Integer> unable = new HashSet<>();
+  private final Set<Integer> failedReplicas = new HashSet<>();
 
   private PendingRead pendingRead;
   private UUID topicId;
@@ -95,7 +96,7 @@ public class ReaderCore {
   private long unansweredSince = -1;
 
   private boolean describedInThisCall;
-  private boolean complained;
+  private boolean hasWarned;
 
   /** Whether any broker has answered. */
   private boolean hasReceivedResponse;
@@ -178,7 +179,7 @@ public class ReaderCore {
     unansweredSince = unansweredSince < 0 ? now : unansweredSince;
     describedInThisCall = false;
     lastError = ErrorCode.NONE;
-    unable.clear();
+    failedReplicas.clear();
     send(now, out);
     return out;
   }
@@ -192,7 +193,7 @@ public class ReaderCore {
   private void settled() {
     pendingRead = null;
     unansweredSince = -1;
-    complained = false;
+    hasWarned = false;
   }
 
   private void send(long now, List<ReaderEffect> out) {
@@ -256,8 +257,8 @@ public class ReaderCore {
   }
 
   private void dropPreferred(long now) {
-    if (!unable.isEmpty()) {
-      unable.add(preferred);
+    if (!failedReplicas.isEmpty()) {
+      failedReplicas.add(preferred);
     }
     preferred = -1;
     leaderOnlyUntil = now + LEADER_ONLY_NANOS;
@@ -360,7 +361,7 @@ public class ReaderCore {
         } else if (onlyBroker < 0
             && !describedInThisCall
             && !state.isr().containsAll(state.replicas())) {
-          // Other replicas may have come into sync since the last look-up.
+          // Other replicas may have come into sync since the last lookup.
           retry(response.error(), now, out);
         } else {
           retryOrFail(response.error(), now, out);
@@ -373,8 +374,8 @@ public class ReaderCore {
 
   /** Reads from another in-sync replica, because all of them have the committed records. */
   private void readFromFollower(long now) {
-    unable.add(askedBroker);
-    preferred = state.isr().stream().filter(id -> !unable.contains(id)).findFirst().orElse(-1);
+    failedReplicas.add(askedBroker);
+    preferred = state.isr().stream().filter(id -> !failedReplicas.contains(id)).findFirst().orElse(-1);
     preferredUntil = now + PREFERENCE_NANOS;
   }
 
@@ -438,8 +439,8 @@ public class ReaderCore {
       out.add(new ReaderEffect.Rejected(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION));
       return out;
     }
-    if (!complained && now - pendingSince >= COMPLAIN_NANOS) {
-      complained = true;
+    if (!hasWarned && now - pendingSince >= WARN_AFTER_NANOS) {
+      hasWarned = true;
       out.add(new ReaderEffect.ReportError(lastFailure()));
     }
     if (!request.isOpen() || now - unansweredSince >= LATE_NANOS) {

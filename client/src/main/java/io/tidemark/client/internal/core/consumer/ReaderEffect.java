@@ -4,7 +4,10 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 
-/** An action that a {@link ReaderCore} requests. */
+/**
+ * An action that {@link ReaderCore} asks a partition reader's actor to perform: sending a request,
+ * or delivering a result or an error to the caller.
+ */
 public sealed interface ReaderEffect {
 
   /** The answer has the same {@code requestId}. */
@@ -12,7 +15,7 @@ public sealed interface ReaderEffect {
 
   /**
    * @param routine true while a request still waits for its answer. Then the reader may share a
-   *     recent look-up of another reader
+   *     recent lookup of another reader
    */
   record AskTopic(boolean routine) implements ReaderEffect {}
 

@@ -7,11 +7,16 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The pure core of a table. It loads a topic from its start, and then follows it. It loads the
- * topic again whenever the records that it has read may differ from the topic's.
+ * Decides how a {@code Table}, the in-memory map of each key's latest value in a topic, is loaded
+ * and kept current. It performs no I/O, and returns {@link TableEffect}s for its actor to carry
+ * out.
  *
- * <p>Invariant: the application sees a load only after it has reached the topic's end. So a key
- * never goes back to an older value while the table loads.
+ * <p>It reads the topic from the beginning and then follows new records. It starts over if its
+ * contents may be wrong, for example because the topic was recreated or compaction removed a
+ * tombstone before it was read.
+ *
+ * <p>Invariant: the application sees the result of a load only when that has reached the topic's
+ * end, so a reload never exposes a key's older values.
  */
 public final class TableCore<K, V> {
   /** A topic may be created after its table starts. */
@@ -30,7 +35,7 @@ public final class TableCore<K, V> {
 
   private long answeredCalls;
 
-  /** The calls that were made before the running look-up began. */
+  /** The calls that were made before the running lookup began. */
   private long lookUpFor = NONE;
 
   /** The calls that are answered when the table reaches {@link #ends}. */
@@ -44,7 +49,7 @@ public final class TableCore<K, V> {
   private long pausedUntil;
   private final Backoff pauseSeconds = new Backoff(1, 32);
 
-  /** Call it at the start, and then every second. The look-up finds added partitions. */
+  /** Call it at the start, and then every second. The lookup finds added partitions. */
   public List<TableEffect<K, V>> secondPassed() {
     seconds++;
     return lookUp(new ArrayList<>());
@@ -68,7 +73,7 @@ public final class TableCore<K, V> {
     return out;
   }
 
-  /** No broker has answered the look-up. */
+  /** No broker has answered the lookup. */
   public void lookUpFailed() {
     lookUpFor = NONE;
   }

@@ -3,7 +3,10 @@ package io.tidemark.client.internal.core.consumer;
 import java.util.Map;
 import java.util.UUID;
 
-/** An action that a {@link TableCore} requests. */
+/**
+ * An action that {@link TableCore} asks its actor to perform: reading from the topic, or publishing
+ * the keys' latest values to the application.
+ */
 public sealed interface TableEffect<K, V> {
   /** Describes the topic. */
   record LookUp<K, V>() implements TableEffect<K, V> {}

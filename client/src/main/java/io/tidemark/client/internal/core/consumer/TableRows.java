@@ -9,10 +9,12 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * The last record of each key in the records that were read from a topic's start.
+ * Keeps the latest record of each key for a {@code Table}, together with the read position in each
+ * partition.
  *
- * <p>Invariant: it holds no more than the topic does. A record is dropped when its log's start
- * passes it, and a tombstone when compaction has removed it. So a new reader gets the same values.
+ * <p>Invariant: it holds nothing that the topic has dropped. A record is removed when the log start
+ * offset passes it, and a tombstone when compaction has removed it. A long-running table therefore
+ * has the same contents as a newly loaded one.
  */
 public final class TableRows<K, V> {
   /**

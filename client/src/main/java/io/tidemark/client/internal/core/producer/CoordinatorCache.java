@@ -12,7 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** The newest known leaders of the internal topics, which are the coordinators. */
+/**
+ * Tells a transactional producer which broker is its transaction coordinator or a group's
+ * coordinator. It caches the partition leaders of the two internal topics, and ignores metadata
+ * with an older leader epoch.
+ */
 final class CoordinatorCache {
   record Leader(PartitionId partition, int broker, int epoch) {}
 

@@ -19,21 +19,24 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * The unacknowledged batches of one partition. A batch is first filled, then sent in the order of
- * its sequences, and stays here until it is acknowledged or has failed.
+ * Batches, sends and retries a producer's records for one partition. A batch stays here until it is
+ * acknowledged or has failed.
  *
- * <p>Invariants: (1) At most {@link #MAX_IN_FLIGHT} batches have been sent, counted from the oldest
- * unacknowledged one, so the leader can still recognise each retry. (2) A retry sends all of them
- * in order, so no gap remains at the leader. (3) The first batch in flight is not known to be
- * written. The first batch of a producer ID is sent alone. When a batch fails for good, no new
- * batch is sent until all in flight have a result. The queue then continues with a new producer ID
+ * <p>With {@code acks = all}, sequence numbers let the leader drop duplicates. At most {@link
+ * #MAX_IN_FLIGHT} batches are outstanding, counted from the oldest unacknowledged one, because the
+ * leader remembers only that many. A retry resends the unacknowledged batches in order, and
+ * successes are reported in order.
+ *
+ * <p>Outside of transactions, the first batch of a producer ID is sent alone, because the leader
+ * would accept any sequence number as the first. A permanent failure leaves a gap in the sequence
+ * numbers, so the queue waits for the outstanding batches and then continues with a new producer ID
  * (KIP-360).
  */
 final class PartitionBatchQueue {
   static final int MAX_IN_FLIGHT = 5;
 
   /** A batch that cannot be sent yet may grow to this many times the batch size. */
-  private static final int CROWDED = 4;
+  private static final int BACKLOG_GROWTH_FACTOR = 4;
 
   /** Maximum size of a batch with several records, and of the setting for the batch size. */
   private static final int MAX_GATHERED_BYTES = 1 << 20;
@@ -58,7 +61,7 @@ final class PartitionBatchQueue {
   private TransactionalProducer transaction;
 
   private int nextSequence;
-  private boolean identityLost;
+  private boolean hasSequenceGap;
 
   /** Uncompressed size of the last batch, as an estimate for the next one. */
   private int lastBytes = 1_024;
@@ -70,7 +73,7 @@ final class PartitionBatchQueue {
    * any sequence as the first. If a later batch overtook the real first batch, the leader would
    * reject that one forever.
    */
-  private boolean introduced;
+  private boolean leaderKnowsProducer;
 
   private long retryAt;
   private long failingSince = Long.MAX_VALUE;
@@ -101,12 +104,12 @@ final class PartitionBatchQueue {
     boolean fits =
         last != null
             && last.builder.estimatedBytesWith(record.bytes)
-                <= Math.min(gatheredBytes(), maxBatchBytes);
+                <= Math.min(targetBatchBytes(), maxBatchBytes);
     if (!fits && !mayBegin) {
       return false;
     }
     if (!fits) {
-      int room = Math.min(gatheredBytes(), lastBytes + lastBytes / 8);
+      int room = Math.min(targetBatchBytes(), lastBytes + lastBytes / 8);
       RecordBatchBuilder builder = new RecordBatchBuilder(settings.compression(), pool, room);
       last = new OutgoingBatch(builder, lastCount + lastCount / 8, now);
       waiting.add(last);
@@ -120,11 +123,11 @@ final class PartitionBatchQueue {
    * batches is in flight: new batches must wait anyway, and fewer large batches cost all nodes
    * less. In a transaction, records wait for the commit anyway.
    */
-  private int gatheredBytes() {
+  private int targetBatchBytes() {
     int usual = settings.batchBytes();
     return transaction == null && inFlight.size() < maxInFlight
         ? usual
-        : Math.max(usual, Math.min(CROWDED * usual, MAX_GATHERED_BYTES));
+        : Math.max(usual, Math.min(BACKLOG_GROWTH_FACTOR * usual, MAX_GATHERED_BYTES));
   }
 
   boolean hasLeader() {
@@ -151,22 +154,22 @@ final class PartitionBatchQueue {
   void producerIdGiven(long id) {
     producerId = id;
     nextSequence = 0;
-    identityLost = false;
-    introduced = false;
+    hasSequenceGap = false;
+    leaderKnowsProducer = false;
   }
 
   /** Starts a transaction. Its sequences begin at 0, and the leader insists on that. */
   void begin(TransactionalProducer producer) {
     producerIdGiven(producer.producerId());
     transaction = producer;
-    introduced = true;
+    leaderKnowsProducer = true;
   }
 
   /** Handles a new creation of the topic, whose leader epochs start again. */
   void topicIsNew() {
     leaderId = -1;
     leaderEpoch = -1;
-    introduced = false;
+    leaderKnowsProducer = false;
   }
 
   /**
@@ -185,7 +188,7 @@ final class PartitionBatchQueue {
 
   /** Sends all batches that are due. */
   void send(PartitionId id, boolean flushing, long now, List<ProducerEffect> out) {
-    if (transaction != null && identityLost) {
+    if (transaction != null && hasSequenceGap) {
       failPending(
           ErrorCode.TRANSACTION_ABORTABLE, "an earlier record of the transaction has failed", out);
     }
@@ -196,7 +199,7 @@ final class PartitionBatchQueue {
       resend = false;
       inFlight.stream().filter(b -> !b.isWritten()).forEach(b -> transmit(b, id, now, out));
     }
-    while (mayLeave(flushing, now)) {
+    while (maySendNext(flushing, now)) {
       OutgoingBatch batch = waiting.poll();
       if (idempotent) {
         batch.builder.producer(
@@ -219,7 +222,7 @@ final class PartitionBatchQueue {
    * false.
    */
   boolean canSend(boolean flushing, long now) {
-    return leaderId >= 0 && now >= retryAt && (resend || mayLeave(flushing, now));
+    return leaderId >= 0 && now >= retryAt && (resend || maySendNext(flushing, now));
   }
 
   /** When a batch is due that only waits for more records; {@link Long#MAX_VALUE} for none. */
@@ -233,19 +236,19 @@ final class PartitionBatchQueue {
     return onlyLingers ? waiting.peek().createdAt + settings.linger().toNanos() : Long.MAX_VALUE;
   }
 
-  private boolean mayLeave(boolean flushing, long now) {
+  private boolean maySendNext(boolean flushing, long now) {
     return !waiting.isEmpty()
-        && inFlight.size() < (idempotent && !introduced ? 1 : maxInFlight)
+        && inFlight.size() < (idempotent && !leaderKnowsProducer ? 1 : maxInFlight)
         && hasIdentity()
         && isDue(waiting.peek(), flushing, now);
   }
 
   private boolean hasIdentity() {
-    return !idempotent || (producerId >= 0 && !identityLost);
+    return !idempotent || (producerId >= 0 && !hasSequenceGap);
   }
 
   private boolean isDue(OutgoingBatch batch, boolean flushing, long now) {
-    boolean isFull = waiting.size() > 1 || batch.builder.estimatedBytes() >= gatheredBytes();
+    boolean isFull = waiting.size() > 1 || batch.builder.estimatedBytes() >= targetBatchBytes();
     boolean hasWaited = flushing || now - batch.createdAt >= settings.linger().toNanos();
     // A batch that is not full waits while another is in flight. Under load, fewer small batches
     // make all of them faster. At the end of a transaction no record follows, so waiting gains
@@ -284,7 +287,7 @@ final class PartitionBatchQueue {
     if (response.error() == ErrorCode.NONE) {
       batch.offset = response.baseOffset();
       failingSince = Long.MAX_VALUE;
-      introduced = true;
+      leaderKnowsProducer = true;
       forget(batch);
       if (batch != inFlight.peek() && !resend) {
         // The leader answers in order, so the answer to an older batch was lost.
@@ -352,13 +355,13 @@ final class PartitionBatchQueue {
     inFlight.remove(batch);
     failingSince = Long.MAX_VALUE;
     out.add(new Failed(batch.settle(), error, partition, mayBeWritten, reason));
-    identityLost = true;
+    hasSequenceGap = true;
     acknowledge(out);
   }
 
   /** Stops using the producer ID, because its sequences now have a gap. */
   private void dropIdentity() {
-    if (identityLost && inFlight.isEmpty()) {
+    if (hasSequenceGap && inFlight.isEmpty()) {
       producerId = -1;
     }
   }

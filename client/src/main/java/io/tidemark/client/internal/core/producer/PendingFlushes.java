@@ -8,8 +8,9 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Flushes in progress. Each flush waits only for batches that existed when it started. So it
- * completes even if the application keeps sending.
+ * Tracks a producer's {@code flush} calls until their records have results. Each flush waits only
+ * for the batches that existed when it started, so it completes even if the application keeps
+ * sending.
  */
 final class PendingFlushes {
   private record Waiting(long token, Deque<OutgoingBatch> batches) {

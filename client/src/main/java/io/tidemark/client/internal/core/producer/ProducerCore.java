@@ -23,12 +23,15 @@ import java.util.UUID;
 import java.util.function.IntPredicate;
 
 /**
- * The pure core of an idempotent producer for one topic. It handles batches, sequences and retries.
- * Records of a partition are acknowledged in order, and each is written once, despite changes of
- * leader.
+ * Implements a producer's logic for one topic. It assigns records to partitions, requests metadata
+ * and producer IDs, and keeps a {@link PartitionBatchQueue} for each partition. It performs no I/O,
+ * and returns {@link ProducerEffect}s for its actor to carry out.
+ *
+ * <p>Invariant: with {@code acks = all}, a partition's records are acknowledged in order, and no
+ * retry writes a record twice, even after a change of leader.
  */
 public final class ProducerCore {
-  /** Interval of topic look-ups while a request is unanswered. */
+  /** Interval of topic lookups while a request is unanswered. */
   private static final long LOOK_UP_NANOS = 200_000_000;
 
   private static final long ID_ANSWER_NANOS = 1_000_000_000;
@@ -55,7 +58,7 @@ public final class ProducerCore {
   private final Partitioner partitioner;
   private final IntPredicate withLeader = this::hasLeader;
   private final List<PartitionBatchQueue> queues = new ArrayList<>();
-  private final Deque<AwaitingMetadata> early = new ArrayDeque<>();
+  private final Deque<AwaitingMetadata> awaitingMetadata = new ArrayDeque<>();
   private final Set<PartitionBatchQueue> withoutId = new LinkedHashSet<>();
   private final PendingFlushes flushes = new PendingFlushes();
   private final BufferPool pool = new BufferPool();
@@ -88,7 +91,7 @@ public final class ProducerCore {
 
   public List<ProducerEffect> send(OutgoingRecord record, long now) {
     if (topicId == null || record.partition >= partitionCount) {
-      early.add(new EarlyRecord(record, now));
+      awaitingMetadata.add(new EarlyRecord(record, now));
       List<ProducerEffect> out = new ArrayList<>();
       lookUp(now, out);
       return out;
@@ -116,7 +119,7 @@ public final class ProducerCore {
       return List.of();
     }
     List<ProducerEffect> out = new ArrayList<>();
-    pump(queue, partition, now, out);
+    sendDueBatches(queue, partition, now, out);
     return out;
   }
 
@@ -130,7 +133,7 @@ public final class ProducerCore {
     return new Failed(alone, error, partition, false, reason);
   }
 
-  private void pump(PartitionBatchQueue queue, int partition, long now, List<ProducerEffect> out) {
+  private void sendDueBatches(PartitionBatchQueue queue, int partition, long now, List<ProducerEffect> out) {
     if (queue.needsProducerId()) {
       withoutId.add(queue);
       askId(now, out);
@@ -150,14 +153,14 @@ public final class ProducerCore {
     if (!idRequest.awaits(requestId)) {
       return List.of();
     }
-    if (response instanceof ControllerResponse.ProducerIdGiven it && it.error() == ErrorCode.NONE) {
-      return producerIdGiven(it.producerId(), now);
+    if (response instanceof ControllerResponse.ProducerIdGiven given && given.error() == ErrorCode.NONE) {
+      return producerIdGiven(given.producerId(), now);
     }
     // The next tick asks again, if a partition still needs an ID.
     idRequest.end(now);
-    return response instanceof ControllerResponse.Failed it
-            && it.error() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED
-        ? denied(it.error(), it.message())
+    return response instanceof ControllerResponse.Failed failed
+            && failed.error() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+        ? denied(failed.error(), failed.message())
         : List.of();
   }
 
@@ -172,7 +175,7 @@ public final class ProducerCore {
     withoutId.clear();
     for (PartitionBatchQueue queue : waiting) {
       queue.producerIdGiven(id);
-      pump(queue, queues.indexOf(queue), now, out);
+      sendDueBatches(queue, queues.indexOf(queue), now, out);
     }
     flushes.settle(out);
     return out;
@@ -206,25 +209,25 @@ public final class ProducerCore {
       queues.get(i).leaderIs(partitions.get(i).leader(), partitions.get(i).leaderEpoch(), now);
     }
     acceptEarly(now, out);
-    pumpAll(now, out);
+    sendAllDueBatches(now, out);
     flushes.settle(out);
     return out;
   }
 
   /** One description cannot show that a partition is missing, because its broker may lag. */
   private void acceptEarly(long now, List<ProducerEffect> out) {
-    List<AwaitingMetadata> waiting = List.copyOf(early);
-    early.clear();
+    List<AwaitingMetadata> waiting = List.copyOf(awaitingMetadata);
+    awaitingMetadata.clear();
     for (AwaitingMetadata next : waiting) {
       if (next instanceof EarlyRecord sent && sent.record().partition < partitionCount) {
         out.addAll(accept(sent.record(), now));
-      } else if (next instanceof EarlyFlush flush && early.isEmpty()) {
+      } else if (next instanceof EarlyFlush flush && awaitingMetadata.isEmpty()) {
         flushes.add(flush.token(), unsettled());
       } else {
-        early.add(next);
+        awaitingMetadata.add(next);
       }
     }
-    if (!early.isEmpty()) {
+    if (!awaitingMetadata.isEmpty()) {
       failEarly(
           now - settings.requestTimeout().toNanos(),
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -255,19 +258,19 @@ public final class ProducerCore {
     if (queue.answered(requestId, response, now, out)) {
       lookUp(now, out);
     }
-    pump(queue, partition, now, out);
+    sendDueBatches(queue, partition, now, out);
     flushes.settle(out);
     return out;
   }
 
   public List<ProducerEffect> flush(long token, long now) {
     List<ProducerEffect> out = new ArrayList<>();
-    if (early.isEmpty()) {
+    if (awaitingMetadata.isEmpty()) {
       flushes.add(token, unsettled());
     } else {
-      early.add(new EarlyFlush(token));
+      awaitingMetadata.add(new EarlyFlush(token));
     }
-    pumpAll(now, out);
+    sendAllDueBatches(now, out);
     flushes.settle(out);
     return out;
   }
@@ -275,12 +278,12 @@ public final class ProducerCore {
   public List<ProducerEffect> timePassed(long now) {
     List<ProducerEffect> out = new ArrayList<>();
     lingersUntil = Long.MAX_VALUE;
-    boolean waits = !early.isEmpty();
+    boolean waits = !awaitingMetadata.isEmpty();
     for (PartitionBatchQueue queue : queues) {
       queue.timePassed(now, out);
       waits |= !queue.isIdle();
     }
-    if (!early.isEmpty()) {
+    if (!awaitingMetadata.isEmpty()) {
       failEarly(
           now - settings.deliveryTimeout().toNanos(),
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -290,7 +293,7 @@ public final class ProducerCore {
     if (waits && now >= lookUpAt) {
       lookUp(now, out);
     }
-    pumpAll(now, out);
+    sendAllDueBatches(now, out);
     flushes.settle(out);
     return out;
   }
@@ -308,7 +311,7 @@ public final class ProducerCore {
 
   /** A flush behind the failed records still waits for the batches. */
   private void failEarly(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {
-    for (AwaitingMetadata next = early.peek(); next != null; next = early.peek()) {
+    for (AwaitingMetadata next = awaitingMetadata.peek(); next != null; next = awaitingMetadata.peek()) {
       if (next instanceof EarlyFlush flush) {
         flushes.add(flush.token(), unsettled());
       } else if (next instanceof EarlyRecord sent && sent.at() <= oldest) {
@@ -317,7 +320,7 @@ public final class ProducerCore {
       } else {
         return;
       }
-      early.poll();
+      awaitingMetadata.poll();
     }
   }
 
@@ -349,9 +352,9 @@ public final class ProducerCore {
     }
   }
 
-  private void pumpAll(long now, List<ProducerEffect> out) {
+  private void sendAllDueBatches(long now, List<ProducerEffect> out) {
     for (int i = 0; i < queues.size(); i++) {
-      pump(queues.get(i), i, now, out);
+      sendDueBatches(queues.get(i), i, now, out);
     }
   }
 
@@ -367,7 +370,7 @@ public final class ProducerCore {
    * Returns whether no record is unacknowledged, so that {@link #timePassed} need not be called.
    */
   public boolean isIdle() {
-    if (!early.isEmpty()) {
+    if (!awaitingMetadata.isEmpty()) {
       return false;
     }
     for (PartitionBatchQueue queue : queues) {

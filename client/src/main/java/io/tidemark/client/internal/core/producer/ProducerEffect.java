@@ -4,7 +4,10 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import java.util.List;
 
-/** An action that the producer's core requests. */
+/**
+ * An action that {@link ProducerCore} asks the producer's actor to perform: sending a request, or
+ * reporting the result of records or of a flush.
+ */
 public sealed interface ProducerEffect {
 
   /**

@@ -1,8 +1,9 @@
 package io.tidemark.client.internal.core.producer;
 
 /**
- * A record or a flush on its way to a producer. It is its own node in the queue, which saves an
- * object for each record.
+ * An element of the {@code SendQueue}, through which application threads pass records and flushes
+ * to a producer's actor. Each item is its own linked-list node, which saves an allocation per
+ * record.
  */
 public abstract class SendQueueItem {
   /** Only the queue uses it. An item can be in only one queue, and only once. */

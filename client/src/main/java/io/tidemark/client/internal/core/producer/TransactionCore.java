@@ -28,12 +28,14 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The pure core of a transactional producer: it takes its id, and begins and ends one transaction
- * after the other (KIP-98, KIP-890). {@link ProducerCore} writes the records.
+ * Implements a transactional producer's exchange with the coordinators (KIP-98, KIP-890). It
+ * obtains a producer ID and epoch, and then commits or aborts one transaction at a time, while
+ * {@link ProducerCore} writes the records. It performs no I/O, and returns {@link
+ * TransactionEffect}s for its actor to carry out.
  *
- * <p>Invariants: one request is outstanding at a time. A commit without an answer is repeated,
- * never aborted. Even after its caller has stopped waiting, it must be answered before the next
- * transaction begins.
+ * <p>Invariants: one request is outstanding at a time. An unanswered commit may have succeeded, so
+ * it is retried and never turned into an abort. Even if its caller has timed out, it must be
+ * resolved before the next transaction begins.
  */
 public final class TransactionCore {
   private static final long LOOK_UP_NANOS = 200_000_000;

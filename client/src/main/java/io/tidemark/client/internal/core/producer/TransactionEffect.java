@@ -5,7 +5,10 @@ import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.replica.CoordinatorRequest;
 
-/** An action that a {@link TransactionCore} requests. */
+/**
+ * An action that {@link TransactionCore} asks its actor to perform: sending a request, or reporting
+ * that a transaction has begun or ended.
+ */
 public sealed interface TransactionEffect {
   /** Looks up the leaders of an internal topic. */
   record AskTopic(String topic) implements TransactionEffect {}

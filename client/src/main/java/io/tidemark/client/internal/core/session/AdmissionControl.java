@@ -1,12 +1,16 @@
 package io.tidemark.client.internal.core.session;
 
 /**
- * Decides which calls of one queue are refused (M23). As in CoDel (Nichols and Jacobson, 2012), a
- * queue that drains is good, however long it is. A queue that keeps growing is overloaded, and is
- * then kept short. All times are monotonic, in nanoseconds.
+ * Sheds load in a client of state machines, by deciding which commands or queries in one
+ * partition's queue fail early with {@code OVERLOADED}. Without it, sustained overload would make
+ * every request wait until it timed out (M23).
  *
- * <p>Invariant: only an answer ends an interval. So a pause or a fail-over is at most one interval,
- * and never counts as overload.
+ * <p>As in CoDel (Nichols and Jacobson, 2012), a burst is acceptable as long as the queue drains. A
+ * queue that keeps growing over several measurement intervals is overloaded, and is then kept
+ * short. Times are monotonic nanoseconds.
+ *
+ * <p>Invariant: only a reply ends an interval. A GC pause or a failover therefore counts as at most
+ * one interval, and is not mistaken for overload.
  */
 public final class AdmissionControl {
   public static final String REASON =
@@ -41,14 +45,14 @@ public final class AdmissionControl {
   private double answersPerNano;
 
   /** The time of an answer without a queue. A slow disk or network is no overload. */
-  private long round;
+  private long baseRoundTrip;
 
   /** For how many intervals calls have had to wait, and the longest queue in that time. */
-  private long backlogged;
+  private long backloggedIntervals;
 
   private int longestQueue;
   private int lastInAll;
-  private int excess;
+  private int overloadScore;
   private boolean isOverloaded;
 
   /**
@@ -81,7 +85,7 @@ public final class AdmissionControl {
     }
     double wait = ahead / answersPerNano;
     // The rate may still rise, as in a new JVM. So a forecast needs time, and a wide margin.
-    boolean isHopeless = backlogged * INTERVAL >= timeout / 4 && wait > 2.0 * (deadline - now);
+    boolean isHopeless = backloggedIntervals * INTERVAL >= timeout / 4 && wait > 2.0 * (deadline - now);
     boolean refuses =
         isHopeless
             || (isOverloaded && wait > allowedWait(timeout))
@@ -99,7 +103,7 @@ public final class AdmissionControl {
   }
 
   private long allowedWait(long timeout) {
-    return Math.max(3 * round, Math.min(timeout / 4, Math.max(OVERLOAD_WAIT, timeout / 120)));
+    return Math.max(3 * baseRoundTrip, Math.min(timeout / 4, Math.max(OVERLOAD_WAIT, timeout / 120)));
   }
 
   /** A call was not started in time. Returns whether the load is the cause. */
@@ -110,11 +114,11 @@ public final class AdmissionControl {
 
   /** Returns whether calls wait for others that are being answered. */
   public boolean hasBacklog(long now) {
-    return mayRefuse && backlogged > 1 && !isSilent(now);
+    return mayRefuse && backloggedIntervals > 1 && !isSilent(now);
   }
 
   private boolean isSilent(long now) {
-    return now - answeredAt > SILENCE + 3 * round;
+    return now - answeredAt > SILENCE + 3 * baseRoundTrip;
   }
 
   /**
@@ -130,41 +134,41 @@ public final class AdmissionControl {
     current.longestWait = Math.max(current.longestWait, waited);
     current.shortestRound = Math.min(current.shortestRound, sinceSent);
     if (now - beganAt >= INTERVAL) {
-      judge(current, now - beganAt);
+      evaluateInterval(current, now - beganAt);
       current = new Interval();
       beganAt = now;
     }
   }
 
-  private void judge(Interval last, long length) {
+  private void evaluateInterval(Interval last, long length) {
     double rate = (double) last.answers / length;
     answersPerNano = Math.max(rate, (rate + 3 * answersPerNano) / 4);
-    round = last.shortestRound;
+    baseRoundTrip = last.shortestRound;
     int growthOfAll = last.mostInAll - lastInAll;
     lastInAll = last.mostInAll;
     boolean hasRefused = last.refusals > last.answers / 20;
-    if (!hasRefused && last.longestWait < SHORT_WAIT + 2 * round) {
+    if (!hasRefused && last.longestWait < SHORT_WAIT + 2 * baseRoundTrip) {
       reset();
       return;
     }
-    backlogged++;
+    backloggedIntervals++;
     if (hasRefused && last.arrivals > last.answers) {
-      excess += REFUSALS_WEIGH;
+      overloadScore += REFUSALS_WEIGH;
       longestQueue = last.longestQueue;
     } else if (last.longestQueue > longestQueue) {
-      excess += 2L * growthOfAll >= last.longestQueue - longestQueue ? 1 : -1;
+      overloadScore += 2L * growthOfAll >= last.longestQueue - longestQueue ? 1 : -1;
       longestQueue = last.longestQueue;
     } else {
-      excess--;
+      overloadScore--;
     }
-    excess = Math.max(0, Math.min(excess, OVERLOADED_AT));
-    isOverloaded = excess == OVERLOADED_AT || (isOverloaded && excess > CALM_AT);
+    overloadScore = Math.max(0, Math.min(overloadScore, OVERLOADED_AT));
+    isOverloaded = overloadScore == OVERLOADED_AT || (isOverloaded && overloadScore > CALM_AT);
   }
 
   private void reset() {
-    backlogged = 0;
+    backloggedIntervals = 0;
     longestQueue = 0;
-    excess = 0;
+    overloadScore = 0;
     isOverloaded = false;
   }
 }

@@ -16,10 +16,14 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * A client's commands to one partition, and its session there (M5, M7). A command gets its number
- * when it is first sent, and keeps it in each retry.
+ * Sends a client's commands, in order and in batches, to the state machines or the journal of one
+ * partition.
  *
- * <p>Invariant: a command that was sent in one session is never sent in another.
+ * <p>A retry must not run a command twice. The queue therefore opens a session with the leader and
+ * gives each command a sequence number, which stays the same in every retry (M5, M7).
+ *
+ * <p>Invariant: a command that was sent in one session is never sent in another, where the leader
+ * could not recognize it. If the session expires, such commands fail with an unknown outcome.
  */
 final class CommandQueue {
 
@@ -35,7 +39,7 @@ final class CommandQueue {
     private SessionResponse response;
   }
 
-  private final PartitionRequestSender link;
+  private final PartitionRequestSender sender;
   private final RoundPacer pacer;
   private final AdmissionControl admission;
   private final long secret;
@@ -52,7 +56,7 @@ final class CommandQueue {
   private int inFlight;
 
   /** The number of the first call. */
-  private long first;
+  private long firstSequenceNumber;
 
   private long session = NO_SESSION;
 
@@ -66,20 +70,20 @@ final class CommandQueue {
   private long replyBytes;
 
   /**
-   * To skip timed-out commands, the queue gives up its requests in flight. Without pauses, a stream
-   * of time-outs would let no answer arrive, and so never end.
+   * Limits how often timed-out commands are skipped. Skipping cancels the requests in flight, so
+   * without a backoff, continuous timeouts would keep any response from arriving.
    */
   private final Backoff skips = new Backoff(250_000_000, 8_000_000_000L);
 
   private long skipAt = Long.MIN_VALUE;
 
   CommandQueue(
-      PartitionRequestSender link,
+      PartitionRequestSender sender,
       AdmissionControl admission,
       long secret,
       long sessionTimeoutNanos) {
-    this.link = link;
-    this.pacer = new RoundPacer(link.pacing);
+    this.sender = sender;
+    this.pacer = new RoundPacer(sender.pacing);
     this.admission = admission;
     this.secret = secret;
     this.sessionTimeoutNanos = sessionTimeoutNanos;
@@ -91,7 +95,7 @@ final class CommandQueue {
 
   void add(PendingOperation call, int inAllQueues) {
     admission.arrived(calls.size(), inAllQueues);
-    if (call.shed(admission, calls.size(), link.now())) {
+    if (call.shed(admission, calls.size(), sender.now())) {
       return;
     }
     call.afterCommands = added++;
@@ -115,14 +119,15 @@ final class CommandQueue {
   void send(long now) {
     boolean acknowledges =
         replyBytes > SessionRequest.IDLE_REPLY_BYTES && now - heardAt >= ACKNOWLEDGE_NANOS;
-    boolean isQuiet =
+    boolean needsKeepAlive =
         session != NO_SESSION && (acknowledges || now - heardAt >= sessionTimeoutNanos / 4);
-    if (calls.size() == inFlight && !isQuiet || now < sendAt || !link.hasLeader()) {
+    if (calls.size() == inFlight && !needsKeepAlive || now < sendAt || !sender.hasLeader()) {
       return;
     }
-    // After a long silence, ask first. Otherwise an ended session makes an outcome unknown.
-    boolean isDoubtful = numbered == 0 && now - heardAt >= sessionTimeoutNanos / 2;
-    if (session == NO_SESSION || isDoubtful || calls.isEmpty()) {
+    // After a long idle time, check the session with an empty request first. Commands that are sent
+    // in an expired session would fail with an unknown outcome.
+    boolean mayHaveExpired = numbered == 0 && now - heardAt >= sessionTimeoutNanos / 2;
+    if (session == NO_SESSION || mayHaveExpired || calls.isEmpty()) {
       if (sent.isEmpty()) {
         replyBytes = 0;
         send(session == NO_SESSION ? Kind.OPEN : Kind.COMMANDS, List.of());
@@ -142,7 +147,7 @@ final class CommandQueue {
 
   private List<ByteBuffer> nextBodies() {
     List<ByteBuffer> bodies = new ArrayList<>();
-    int room = Math.min(MAX_REQUEST_BYTES, link.maxCallBytes());
+    int room = Math.min(MAX_REQUEST_BYTES, sender.maxCallBytes());
     for (int i = inFlight; i < calls.size() && bodies.size() < LengthPrefixedList.MAX_COUNT; i++) {
       PendingOperation call = calls.get(i);
       room -= LengthPrefixedList.bytesOf(call.call.body());
@@ -158,51 +163,51 @@ final class CommandQueue {
   private void send(Kind kind, List<ByteBuffer> bodies) {
     CommandTimeouts times =
         CommandTimeouts.of(
-            bodies.size(), it -> calls.get(inFlight + it).timeLeft(admission, link.now()));
+            bodies.size(), it -> calls.get(inFlight + it).timeLeft(admission, sender.now()));
     SessionRequest request =
         new SessionRequest(
-            link.partition,
+            sender.partition,
             kind,
             session,
             secret,
-            first + inFlight,
-            first,
+            firstSequenceNumber + inFlight,
+            firstSequenceNumber,
             times,
             LengthPrefixedList.join(bodies));
-    Sent one = new Sent();
-    one.count = bodies.size();
-    inFlight += one.count;
+    Sent batch = new Sent();
+    batch.count = bodies.size();
+    inFlight += batch.count;
     numbered = Math.max(numbered, inFlight);
-    sent.add(one);
-    one.flight =
-        link.send(
-            link.leader(),
+    sent.add(batch);
+    batch.flight =
+        sender.send(
+            sender.leader(),
             request,
             (flight, response) -> {
-              one.response = response;
+              batch.response = response;
               while (!sent.isEmpty() && sent.peek().response != null) {
                 answered(sent.remove());
               }
             });
   }
 
-  private void answered(Sent one) {
-    SessionResponse response = one.response;
+  private void answered(Sent batch) {
+    SessionResponse response = batch.response;
     ErrorCode error = response.error();
     if (error == ErrorCode.NONE) {
       skips.reset();
       skipAt = Long.MIN_VALUE;
-      heardAt = Math.max(heardAt, one.flight.firstSentAt);
-      session = one.flight.request.kind() == Kind.OPEN ? response.position() : session;
+      heardAt = Math.max(heardAt, batch.flight.firstSentAt);
+      session = batch.flight.request.kind() == Kind.OPEN ? response.position() : session;
       replyBytes += response.replies().remaining();
       List<ByteBuffer> replies = LengthPrefixedList.split(response.replies());
       for (int i = 0; i < replies.size(); i++) {
-        end(calls.get(i), replies.get(i), one);
+        end(calls.get(i), replies.get(i), batch);
       }
       removeFirst(replies.size());
-      pacer.ended(one.flight.firstSentAt, replies.size(), calls.size() - inFlight, link.now());
-      if (replies.size() < one.count) {
-        pacer.receiverIsBusy(link.now());
+      pacer.ended(batch.flight.firstSentAt, replies.size(), calls.size() - inFlight, sender.now());
+      if (replies.size() < batch.count) {
+        pacer.receiverIsBusy(sender.now());
         rewind();
       }
     } else if (error == ErrorCode.SESSION_EXPIRED) {
@@ -210,25 +215,25 @@ final class CommandQueue {
       removeFirst(numbered);
       rewind();
       session = NO_SESSION;
-      first = 0;
+      firstSequenceNumber = 0;
     } else if (error.isRetriable()) {
       rewind();
-      sendAt = link.now() + link.backoffNanos();
+      sendAt = sender.now() + sender.backoffNanos();
     } else {
-      if (one.flight.attempts == 1) {
+      if (batch.flight.attempts == 1) {
         // The only copy of this request was refused.
-        calls.subList(0, one.count).forEach(it -> it.attempts--);
+        calls.subList(0, batch.count).forEach(it -> it.attempts--);
       }
       failAll(error, response.message());
-      heardAt = one.count == 0 ? link.now() : heardAt;
+      heardAt = batch.count == 0 ? sender.now() : heardAt;
     }
   }
 
-  private void end(PendingOperation call, ByteBuffer reply, Sent one) {
-    long now = link.now();
+  private void end(PendingOperation call, ByteBuffer reply, Sent batch) {
+    long now = sender.now();
     if (reply.hasRemaining()) {
-      admission.answered(call.waited(now), now - one.flight.firstSentAt, now);
-      call.reply(reply, one.response.position());
+      admission.answered(call.waited(now), now - batch.flight.firstSentAt, now);
+      call.reply(reply, batch.response.position());
     } else {
       call.skipped(admission.skipped(now));
     }
@@ -237,14 +242,14 @@ final class CommandQueue {
   private void removeFirst(int count) {
     calls.subList(0, count).clear();
     int withNumbers = Math.min(count, numbered);
-    first += withNumbers;
+    firstSequenceNumber += withNumbers;
     numbered -= withNumbers;
     inFlight = Math.max(0, inFlight - count);
   }
 
   /** Forgets the requests in flight. Their commands are sent again. */
   private void rewind() {
-    sent.forEach(it -> link.cancel(it.flight));
+    sent.forEach(it -> sender.cancel(it.flight));
     sent.clear();
     pacer.droppedAll();
     inFlight = 0;
@@ -259,7 +264,7 @@ final class CommandQueue {
     for (PendingOperation call : calls.subList(numbered, calls.size())) {
       ahead += call.shed(admission, ahead, now) ? 0 : 1;
     }
-    calls.forEach(it -> link.expire(it, now));
+    calls.forEach(it -> sender.expire(it, now));
     calls.subList(numbered, calls.size()).removeIf(PendingOperation::hasEnded);
     int count = 0;
     while (count < numbered && calls.get(count).hasEnded()) {
@@ -273,7 +278,7 @@ final class CommandQueue {
   }
 
   long nextDeadline() {
-    return pacer.nextDeadline(link.now());
+    return pacer.nextDeadline(sender.now());
   }
 
   void failAll(ErrorCode error, String reason) {

@@ -13,8 +13,9 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * A client's requests to the replicas of one partition. It knows the leader, and repeats a request
- * without an answer. The repetition has the same ID, so that the answer to any attempt counts.
+ * Sends the requests of a client's {@link CommandQueue} and {@link ReadQueue}s to the replicas of
+ * one partition. It tracks the leader, and resends a request when the leader changes or no response
+ * arrives. A retry keeps its request ID, so a late response to any attempt still counts.
  */
 final class PartitionRequestSender {
   private static final long MS = 1_000_000;
@@ -27,7 +28,9 @@ final class PartitionRequestSender {
   private static final long MAX_BACKOFF_NANOS = 500 * MS;
   private static final long NEVER = Long.MAX_VALUE;
 
-  /** The core's side of all links. */
+  /**
+   * The messaging and the clock that {@code SessionCore} provides.
+   */
   interface Wire {
     long register(Consumer<SessionResponse> handler);
 
@@ -130,8 +133,9 @@ final class PartitionRequestSender {
   }
 
   /**
-   * Adds at most an eighth to a wait. With fixed pauses, the callers of many types would take the
-   * processor from the nodes that start them.
+   * Returns a retry pause that grows to an eighth of the time already waited. With short fixed
+   * pauses, the clients of many state machine types would take CPU time from the nodes that are
+   * still loading them.
    */
   static long pauseAfter(long waitedNanos, long leastNanos) {
     return Math.max(leastNanos, Math.min(MAX_BACKOFF_NANOS, waitedNanos / 8));
@@ -194,7 +198,10 @@ final class PartitionRequestSender {
     wire.cancel(flight.id);
   }
 
-  /** A repetition goes to the leader, because the first replica may be cut off from it. */
+  /**
+   * Retries overdue requests at the leader, because a network partition may separate the replica
+   * that was asked first from the leader.
+   */
   void timePassed(long now) {
     for (InFlightRequest flight : flights) {
       boolean isWatch = flight.request.kind() == SessionRequest.Kind.WATCH;

@@ -3,7 +3,11 @@ package io.tidemark.client.internal.core.session;
 import io.tidemark.common.ErrorCode;
 import java.nio.ByteBuffer;
 
-/** A call until it has its one result. */
+/**
+ * Tracks the deadline and the attempts of a command or query ({@link SessionOperation}) while it
+ * waits in the client. It ensures that the callback gets exactly one result, and that a failure
+ * says whether the command may have run.
+ */
 final class PendingOperation {
   final SessionOperation call;
   private long deadline;

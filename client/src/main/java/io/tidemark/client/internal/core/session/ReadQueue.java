@@ -17,8 +17,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A client's reads of one kind from one partition. They go to the client's own replica, and to the
- * leader for a while after that has failed.
+ * Batches and sends a client's queries to the state machines or the journal of one partition.
+ * Linearizable reads, local reads and watches each have their own queue.
+ *
+ * <p>Queries go to the replica on the client's own node if there is a suitable one, and otherwise
+ * to the leader. After the local replica has failed to respond, they go to the leader for a second.
  */
 final class ReadQueue {
 
@@ -31,7 +34,7 @@ final class ReadQueue {
 
   private final Kind kind;
   private final AdmissionControl admission;
-  private final PartitionRequestSender link;
+  private final PartitionRequestSender sender;
   private final RoundPacer pacer;
   private final int localBroker;
   private final Deque<PendingOperation> unsent = new ArrayDeque<>();
@@ -42,10 +45,10 @@ final class ReadQueue {
   private int portion;
   private long portionAt;
 
-  ReadQueue(Kind kind, PartitionRequestSender link, AdmissionControl admission, int localBroker) {
+  ReadQueue(Kind kind, PartitionRequestSender sender, AdmissionControl admission, int localBroker) {
     this.kind = kind;
-    this.link = link;
-    this.pacer = new RoundPacer(link.pacing);
+    this.sender = sender;
+    this.pacer = new RoundPacer(sender.pacing);
     this.admission = admission;
     this.localBroker = localBroker;
   }
@@ -67,7 +70,7 @@ final class ReadQueue {
     admission.arrived(queued, inAllQueues);
     if (kind == Kind.WATCH && call.call.position() == 0 && queued >= SessionRequest.MAX_WATCHES) {
       call.fail(ErrorCode.OVERLOADED, SessionRequest.TOO_MANY_WATCHES);
-    } else if (!call.shed(admission, queued, link.now())) {
+    } else if (!call.shed(admission, queued, sender.now())) {
       unsent.add(call);
     }
   }
@@ -84,15 +87,15 @@ final class ReadQueue {
       boolean isLocal =
           now >= localAt
               && (kind == Kind.READ_LOCAL
-                  ? link.hasReplicaOn(localBroker)
-                  : link.isInSync(localBroker));
-      if (!isLocal && !link.hasLeader()) {
+                  ? sender.hasReplicaOn(localBroker)
+                  : sender.isInSync(localBroker));
+      if (!isLocal && !sender.hasLeader()) {
         return;
       }
       if (kind != Kind.WATCH && !pacer.tryStart(unsent.size(), false, now)) {
         return;
       }
-      send(isLocal ? localBroker : link.leader(), take(unended));
+      send(isLocal ? localBroker : sender.leader(), take(unended));
       if (kind == Kind.WATCH && ++portion == WATCHES_AT_ONCE) {
         sendAt = Math.max(now, portionAt + WATCH_PAUSE_NANOS);
         portionAt = sendAt;
@@ -108,7 +111,7 @@ final class ReadQueue {
   /** A position that is ahead of the client's own must not hold up other reads. */
   private List<PendingOperation> take(long unended) {
     List<PendingOperation> calls = new ArrayList<>(List.of(unsent.remove()));
-    int room = Math.min(MAX_REQUEST_BYTES, link.maxCallBytes());
+    int room = Math.min(MAX_REQUEST_BYTES, sender.maxCallBytes());
     room -= LengthPrefixedList.bytesOf(calls.get(0).call.body());
     while (kind != Kind.WATCH
         && calls.size() < LengthPrefixedList.MAX_COUNT
@@ -123,21 +126,21 @@ final class ReadQueue {
   }
 
   private long positionOf(PendingOperation call) {
-    return Math.max(call.call.position(), kind == Kind.WATCH ? 0 : link.seen());
+    return Math.max(call.call.position(), kind == Kind.WATCH ? 0 : sender.seen());
   }
 
   private void send(int broker, List<PendingOperation> calls) {
     ByteBuffer bodies = LengthPrefixedList.join(calls.stream().map(it -> it.call.body()).toList());
     SessionRequest request =
-        new SessionRequest(link.partition, kind, 0, 0, 0, positionOf(calls.get(0)), bodies);
+        new SessionRequest(sender.partition, kind, 0, 0, 0, positionOf(calls.get(0)), bodies);
     inFlight += calls.size();
-    sent.put(link.send(broker, request, this::answered), calls);
+    sent.put(sender.send(broker, request, this::answered), calls);
   }
 
   private void answered(InFlightRequest flight, SessionResponse response) {
     List<PendingOperation> calls = sent.remove(flight);
     inFlight -= calls.size();
-    long now = link.now();
+    long now = sender.now();
     ErrorCode error = response.error();
     List<ByteBuffer> replies = LengthPrefixedList.split(response.replies());
     if (error == ErrorCode.NONE) {
@@ -165,25 +168,25 @@ final class ReadQueue {
       }
     }
     if (error != ErrorCode.NONE && flight.broker() == localBroker || flight.attempts > 1) {
-      localAt = link.now() + AVOID_NANOS;
+      localAt = sender.now() + AVOID_NANOS;
     }
     if (error != ErrorCode.NONE) {
-      sendAt = link.now() + link.backoffNanos();
+      sendAt = sender.now() + sender.backoffNanos();
     }
   }
 
   void expire(long now) {
-    unsent.removeIf(it -> link.expire(it, now));
+    unsent.removeIf(it -> sender.expire(it, now));
     for (Iterator<Map.Entry<InFlightRequest, List<PendingOperation>>> all =
             sent.entrySet().iterator();
         all.hasNext(); ) {
       Map.Entry<InFlightRequest, List<PendingOperation>> each = all.next();
       boolean haveEnded = true;
       for (PendingOperation call : each.getValue()) {
-        haveEnded &= link.expire(call, now);
+        haveEnded &= sender.expire(call, now);
       }
       if (haveEnded) {
-        link.cancel(each.getKey());
+        sender.cancel(each.getKey());
         pacer.dropped(each.getKey().firstSentAt);
         inFlight -= each.getValue().size();
         all.remove();
@@ -192,11 +195,11 @@ final class ReadQueue {
   }
 
   long nextDeadline() {
-    return pacer.nextDeadline(link.now());
+    return pacer.nextDeadline(sender.now());
   }
 
   void failAll(ErrorCode error, String reason) {
-    sent.keySet().forEach(link::cancel);
+    sent.keySet().forEach(sender::cancel);
     pacer.droppedAll();
     sent.values().forEach(unsent::addAll);
     sent.clear();

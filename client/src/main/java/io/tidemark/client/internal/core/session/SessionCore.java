@@ -19,9 +19,12 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The pure core of a client of one topic with replicated state. It has a session for each partition
- * that it sends commands to, gathers calls into requests (M25), and retries them until their time
- * is up (M5). All times are monotonic, in nanoseconds.
+ * Implements the client logic for one state machine type or replicated journal. It routes each
+ * command or query to the queue of its partition, which batches it (M25) and retries it until its
+ * timeout. Commands are numbered within a session, so that a retry does not run them twice (M5).
+ *
+ * <p>This class performs no I/O and acts only through its {@link Port}, so the simulator can run
+ * it. Times are monotonic nanoseconds.
  */
 public final class SessionCore {
   private static final long MS = 1_000_000;
@@ -214,7 +217,8 @@ public final class SessionCore {
     }
     topicId = topic.id();
     partitions.clear();
-    // A refused write would stop its entity, whose recovery adds load. Each has only one write.
+    // Never shed a journal's load. A failed write stops its entity, whose recovery would add more
+    // load, and each entity has only one write outstanding anyway.
     boolean mayRefuse = !TopicName.isOfJournal(setup.topic());
     int count = topic.partitions().size();
     for (int i = 0; i < count; i++) {

@@ -6,7 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.function.IntUnaryOperator;
 
 /**
- * A call to the replicated state of a partition.
+ * One serialized command or query that a client submits to a state machine or to the replicated
+ * journal, with its timeout and the callback for its result.
  *
  * @param kind COMMANDS, READ, READ_LOCAL or WATCH. A READ waits for the client's earlier commands
  *     to the same partition

@@ -1,6 +1,11 @@
 /**
- * The pure core of a client of replicated state, such as state machines. It numbers commands within
- * a session so that a retry is not applied twice, batches commands and reads, and rejects them
- * under overload. Start with {@code SessionCore}.
+ * Contains the client logic for state machines and the replicated journal, without actors, clocks
+ * or I/O. Start with {@code SessionCore}, which routes each {@code SessionOperation} to its
+ * partition.
+ *
+ * <p>There, a {@code CommandQueue} numbers commands within a session so that a retry is not applied
+ * twice, and a {@code ReadQueue} batches queries. Both send through a {@code
+ * PartitionRequestSender}, and ask {@code AdmissionControl} which operations to reject under
+ * overload.
  */
 package io.tidemark.client.internal.core.session;

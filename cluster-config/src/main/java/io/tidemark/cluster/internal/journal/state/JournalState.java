@@ -202,11 +202,11 @@ public final class JournalState implements ReplicatedState {
       return append(append);
     } else if (command instanceof Purge purge) {
       return purge(purge.persistenceId(), purge.stateTag());
-    } else if (command instanceof JournalCommand.Recover it) {
-      return isClosed() ? closed() : withPosition(true, headOf(it.key(), keyOf(it.key())));
-    } else if (command instanceof JournalCommand.WithDeadline it) {
-      return log.timestamp() < it.deadlineMs()
-          ? run(it.command())
+    } else if (command instanceof JournalCommand.Recover recover) {
+      return isClosed() ? closed() : withPosition(true, headOf(recover.key(), keyOf(recover.key())));
+    } else if (command instanceof JournalCommand.WithDeadline timed) {
+      return log.timestamp() < timed.deadlineMs()
+          ? run(timed.command())
           : withPosition(false, StreamHead.NONE);
     } else if (command instanceof SetCompactionLimit hold) {
       return hold(hold);

@@ -146,11 +146,11 @@ final class ScanExecutor {
         .toList();
   }
 
-  private boolean isInHistory(LogPosition it) {
-    LogPosition own = positionAt(it.offset());
-    return it.offset() <= host.applied()
-        && (it.journal() == 0 || it.journal() == own.journal())
-        && (it.epoch() < 0 || it.epoch() == own.epoch());
+  private boolean isInHistory(LogPosition position) {
+    LogPosition own = positionAt(position.offset());
+    return position.offset() <= host.applied()
+        && (position.journal() == 0 || position.journal() == own.journal())
+        && (position.epoch() < 0 || position.epoch() == own.epoch());
   }
 
   private long commonEnd(LogPosition other) {

@@ -55,17 +55,20 @@ public final class EntityIncarnation {
     return events
         .recover()
         .thenCompose(
-            it -> {
-              stored = it.head().number();
+            recovered -> {
+              stored = recovered.head().number();
               last = Math.max(stored, snapshot);
-              since = it.position();
+              since = recovered.position();
               return stored == 0 && snapshot > 0
-                  ? checkSnapshot(events.streams()).thenApply(done -> it.head())
-                  : CompletableFuture.completedFuture(it.head());
+                  ? checkSnapshot(events.streams()).thenApply(done -> recovered.head())
+                  : CompletableFuture.completedFuture(recovered.head());
             });
   }
 
-  /** A snapshot that this journal does not have may be older than any purge. */
+  /**
+   * Handles a recovery from a snapshot without any stored events. If the snapshot is not in this
+   * journal, its age is unknown, so any purge must invalidate it.
+   */
   private CompletionStage<Void> checkSnapshot(JournalPartitions streams) {
     return new EntityStream(streams, StreamId.Kind.SNAPSHOTS.of(persistenceId))
         .head()

@@ -170,18 +170,18 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
     for (int i = 1; i < ATTEMPTS; i++) {
       result =
           result.exceptionallyCompose(
-              it ->
-                  isOvertaken(it)
+              failure ->
+                  isOvertaken(failure)
                       ? head().thenCompose(operation)
-                      : CompletableFuture.failedFuture(it));
+                      : CompletableFuture.failedFuture(failure));
     }
     return result;
   }
 
   static boolean isOvertaken(Throwable failure) {
-    return FailureCauses.cause(failure) instanceof JournalException it
-        && (it.error() == ErrorCode.OFFSET_OUT_OF_RANGE
-            || it.error() == ErrorCode.CONCURRENT_MODIFICATION);
+    return FailureCauses.cause(failure) instanceof JournalException cause
+        && (cause.error() == ErrorCode.OFFSET_OUT_OF_RANGE
+            || cause.error() == ErrorCode.CONCURRENT_MODIFICATION);
   }
 
   /** The most bytes that the values of one append can have. */
@@ -214,9 +214,9 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
               JournalRecord value = JournalRecord.decode(record.value());
               if (value instanceof JournalRecord.State state) {
                 writer[0] = "a writer on node " + state.node();
-              } else if (value instanceof JournalRecord.Events it && !it.events().isEmpty()) {
+              } else if (value instanceof JournalRecord.Events write && !write.events().isEmpty()) {
                 writer[0] =
-                    "the writer %s on node %s".formatted(it.events().get(0).writer(), it.node());
+                    "the writer %s on node %s".formatted(write.events().get(0).writer(), write.node());
               } else {
                 return !(value instanceof JournalRecord.LargeValueCommit);
               }
@@ -230,7 +230,7 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
         thrown -> {
           Throwable cause = FailureCauses.cause(thrown);
           throw new JournalException(
-              cause instanceof TidemarkException it ? it.error() : ErrorCode.UNKNOWN_SERVER_ERROR,
+              cause instanceof TidemarkException known ? known.error() : ErrorCode.UNKNOWN_SERVER_ERROR,
               "Entity %s: %s".formatted(id.persistenceId(), cause.getMessage()),
               cause);
         });

@@ -170,12 +170,12 @@ public final class EventReplay {
   private void take(JournalRecord value, List<StoredEvent> events) {
     Record record = unread.remove();
     if (value instanceof JournalRecord.Events write) {
-      for (StoredEvent it : write.events()) {
-        if (it.sequenceNr() >= from && it.sequenceNr() > deletedTo && it.sequenceNr() <= to) {
+      for (StoredEvent event : write.events()) {
+        if (event.sequenceNr() >= from && event.sequenceNr() > deletedTo && event.sequenceNr() <= to) {
           if (record.offset() > lastOffset) {
             throw purged();
           }
-          events.add(it);
+          events.add(event);
         }
       }
     }
@@ -188,8 +188,8 @@ public final class EventReplay {
 
   /** A deletion hides no event that follows it, even if a purge has lowered the numbers. */
   static long deletedBy(Record record) {
-    return JournalRecord.fieldsOf(record.value()) instanceof JournalRecord.EventsDeleted it
-        ? Math.min(it.toSequenceNr(), StreamLinkHeader.in(record.headers()).number())
+    return JournalRecord.fieldsOf(record.value()) instanceof JournalRecord.EventsDeleted deletion
+        ? Math.min(deletion.toSequenceNr(), StreamLinkHeader.in(record.headers()).number())
         : 0;
   }
 }

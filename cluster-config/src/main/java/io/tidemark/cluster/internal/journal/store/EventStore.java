@@ -87,7 +87,7 @@ public final class EventStore {
                     JournalRecord value = JournalRecord.decode(record.value());
                     if (value instanceof JournalRecord.LargeValueCommit
                         || (countsDeletions && value instanceof JournalRecord.EventsDeleted)
-                        || (value instanceof JournalRecord.Events it && !it.events().isEmpty())) {
+                        || (value instanceof JournalRecord.Events write && !write.events().isEmpty())) {
                       found[0] = record.offset();
                     }
                     return found[0] < 0;
@@ -128,8 +128,8 @@ public final class EventStore {
               if (StreamLinkHeader.in(record.headers()).number() > to
                   || value instanceof JournalRecord.LargeValuePart) {
                 keepFrom[0] =
-                    value instanceof JournalRecord.LargeValueCommit it
-                        ? it.firstPart()
+                    value instanceof JournalRecord.LargeValueCommit commit
+                        ? commit.firstPart()
                         : record.offset();
               }
               isNeeded[0] &= EventReplay.deletedBy(record) < to;

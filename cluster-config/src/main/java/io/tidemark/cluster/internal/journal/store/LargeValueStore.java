@@ -42,10 +42,10 @@ public final class LargeValueStore {
     return load(new EntityStream(streams, id), large)
         .thenApply(Optional::of)
         .exceptionallyCompose(
-            it ->
-                EntityStream.isOvertaken(it)
+            failure ->
+                EntityStream.isOvertaken(failure)
                     ? CompletableFuture.completedFuture(Optional.empty())
-                    : CompletableFuture.failedFuture(it));
+                    : CompletableFuture.failedFuture(failure));
   }
 
   static CompletionStage<ByteBuffer> load(EntityStream stream, LargeValueCommit large) {

@@ -63,14 +63,14 @@ public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, in
     return streams
         .read(partition, new StreamWalk(head.offset(), 0, 0, 0, Integer.MAX_VALUE))
         .thenApply(
-            it -> {
-              if (it.error() != ErrorCode.NONE) {
+            response -> {
+              if (response.error() != ErrorCode.NONE) {
                 throw new JournalException(
-                    it.error(),
+                    response.error(),
                     "%s cannot read its entity type (%s). Check the replicas of %s-%s"
-                        .formatted(reader, it.error(), streams.journal().topic(), partition));
+                        .formatted(reader, response.error(), streams.journal().topic(), partition));
               }
-              return new FieldReader(it.page().records().get(0).value()).list(FieldReader::text);
+              return new FieldReader(response.page().records().get(0).value()).list(FieldReader::text);
             });
   }
 

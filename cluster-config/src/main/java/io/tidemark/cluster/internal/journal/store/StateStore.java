@@ -97,8 +97,8 @@ public final class StateStore {
     return stream
         .walk(
             new StreamWalk(head.offset(), 0, 1, 0, Integer.MAX_VALUE),
-            it -> {
-              last[0] = JournalRecord.decode(it.value());
+            record -> {
+              last[0] = JournalRecord.decode(record.value());
               return last[0] instanceof JournalRecord.LargeValuePart;
             })
         .thenCompose(
