@@ -544,7 +544,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     CompletableFuture<Done> listenerDone = new CompletableFuture<>();
     tell(event.apply(feed.partition()), () -> listenerDone.complete(Done.getInstance()));
     // A listener that blocks must not keep the partition from the other members.
-    listenerDone.completeOnTimeout(
+    listenerDone
+        .completeOnTimeout(
             Done.getInstance(), setup.settings().drainTimeoutMs(), TimeUnit.MILLISECONDS)
         .thenRun(() -> self.tell(new FeedEnded(partition, feed)));
   }

@@ -370,7 +370,9 @@ final class PartitionFeed {
           new ReadPosition(next, truncated.lastEpoch()));
     }
     if (failure instanceof OffsetOutOfRangeException outOfRange) {
-      return (usesInitialGroupOffsets ? nearest(reader, from.offset()) : byPolicy(reader, outOfRange))
+      return (usesInitialGroupOffsets
+              ? nearest(reader, from.offset())
+              : byPolicy(reader, outOfRange))
           .thenCompose(
               next ->
                   tell(

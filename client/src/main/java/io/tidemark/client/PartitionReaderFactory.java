@@ -10,9 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Creates a client's {@link PartitionReader}s, each with its own {@link ReaderActor}.
- */
+/** Creates a client's {@link PartitionReader}s, each with its own {@link ReaderActor}. */
 final class PartitionReaderFactory {
   private final ClusterNodes nodes;
   private final ActorSpawner spawner;

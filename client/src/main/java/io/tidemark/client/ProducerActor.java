@@ -221,7 +221,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   }
 
   private Behavior<Command> onIdAnswered(IdAnswered answered) {
-    return perform(core.idAnswered(answered.answer().requestId(), answered.answer().response(), now()));
+    return perform(
+        core.idAnswered(answered.answer().requestId(), answered.answer().response(), now()));
   }
 
   private Behavior<Command> onTick(Tick tick) {

@@ -2,9 +2,7 @@ package io.tidemark.client.internal;
 
 import java.util.concurrent.CompletionException;
 
-/**
- * Unwraps the {@link CompletionException} around the failure of a {@code CompletionStage}.
- */
+/** Unwraps the {@link CompletionException} around the failure of a {@code CompletionStage}. */
 public final class FailureCauses {
   private FailureCauses() {}
 

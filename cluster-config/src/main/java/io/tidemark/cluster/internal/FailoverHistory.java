@@ -12,9 +12,7 @@ import java.util.List;
  * class is thread-safe.
  */
 public final class FailoverHistory {
-  /**
-   * One failover. The public type {@code Failover} describes the components.
-   */
+  /** One failover. The public type {@code Failover} describes the components. */
   public record Entry(
       Instant at,
       int brokerId,
@@ -31,9 +29,7 @@ public final class FailoverHistory {
 
   public FailoverHistory() {}
 
-  /**
-   * Adds a failover to the totals and to the recent entries.
-   */
+  /** Adds a failover to the totals and to the recent entries. */
   public synchronized void add(Entry failover) {
     if (recent.size() == MAX_RECENT) {
       recent.removeLast();

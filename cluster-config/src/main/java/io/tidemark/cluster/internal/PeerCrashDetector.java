@@ -56,9 +56,7 @@ public final class PeerCrashDetector {
   private final PortListener listener;
   private final BiConsumer<Integer, UUID> died;
 
-  /**
-   * Accessed only on the handshake thread of {@link ConnectionsExtension}.
-   */
+  /** Accessed only on the handshake thread of {@link ConnectionsExtension}. */
   private final Map<Integer, Link> links = new HashMap<>();
 
   private final Set<Integer> dead = ConcurrentHashMap.newKeySet();

@@ -47,9 +47,7 @@ public final class BrokerConnection {
   private final Map<Integer, PendingRequest> pendingRequests = new ConcurrentHashMap<>();
   private final AtomicInteger correlationIds = new AtomicInteger();
 
-  /**
-   * Requests that wait for the DNS lookup and the handshake to finish.
-   */
+  /** Requests that wait for the DNS lookup and the handshake to finish. */
   private final List<Outgoing> waiting = new ArrayList<>();
 
   private final CompletableFuture<String> closeRequested = new CompletableFuture<>();

@@ -183,13 +183,16 @@ public final class ConnectionsExtension implements Extension {
     FramedConnection connection =
         new FramedConnection(
             SocketChannel.open(),
-            credentials.certificates() == null ? null : credentials.certificates().calling(target.address()),
+            credentials.certificates() == null
+                ? null
+                : credentials.certificates().calling(target.address()),
             fault ->
                 log.warn(
                     () ->
                         "Connection to the %s port at %s: %s; it is retried"
                             .formatted(target.port(), target.address(), fault)));
-    ClientHandshake greeting = new ClientHandshake(connection, credentials.with(identity), target, opened);
+    ClientHandshake greeting =
+        new ClientHandshake(connection, credentials.with(identity), target, opened);
     // If the loop ends before it runs the task, it closes the socket.
     connection.join(handshakeLoop);
     handshakeLoop.schedule(0, () -> connection.greet(greeting, target.address()));
@@ -220,9 +223,7 @@ public final class ConnectionsExtension implements Extension {
         });
   }
 
-  /**
-   * Runs a short task on the handshake thread, unless the actor system has terminated.
-   */
+  /** Runs a short task on the handshake thread, unless the actor system has terminated. */
   public void schedule(long delayNanos, Runnable task) {
     handshakeLoop.schedule(delayNanos, task);
   }

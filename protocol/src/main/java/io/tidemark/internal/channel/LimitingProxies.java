@@ -21,9 +21,7 @@ import java.nio.ByteBuffer;
  * it listens only on the loopback address, so the proxy cannot be bypassed.
  */
 public final class LimitingProxies {
-  /**
-   * Larger than the limit for Tidemark's handshake, because browsers send cookies.
-   */
+  /** Larger than the limit for Tidemark's handshake, because browsers send cookies. */
   private static final int MAX_HEADER_BYTES = 16 << 10;
 
   /** An open HTTP port. It has its own selector threads, so ending them closes all its sockets. */

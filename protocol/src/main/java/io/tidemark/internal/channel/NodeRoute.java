@@ -20,9 +20,7 @@ import java.util.function.Predicate;
  * therefore not flooded with them, however many partitions and senders are waiting for it.
  */
 final class NodeRoute {
-  /**
-   * The minimum time between two lookups.
-   */
+  /** The minimum time between two lookups. */
   static final long LOOK_UP_NANOS = 200_000_000;
 
   /**
@@ -67,9 +65,7 @@ final class NodeRoute {
   /** Sends a request, unless it does not fit into a frame. Null without a connection. */
   private volatile Predicate<Ask> connection;
 
-  /**
-   * The other node's receiver. Null before the first lookup, and after a connection is lost.
-   */
+  /** The other node's receiver. Null before the first lookup, and after a connection is lost. */
   private ActorRef<ReplicaMessage> replicas;
 
   private long locatedAt;
@@ -95,7 +91,8 @@ final class NodeRoute {
   private synchronized void sendOrQueue(Ask ask) {
     long now = network.now();
     QueuedRequest request = new QueuedRequest(ask, now);
-    if (!send(ask, connection, now) && queuedBytes + request.bytes() <= SocketWriteQueue.MAX_BYTES) {
+    if (!send(ask, connection, now)
+        && queuedBytes + request.bytes() <= SocketWriteQueue.MAX_BYTES) {
       queued.add(request);
       queuedBytes += request.bytes();
       remind();

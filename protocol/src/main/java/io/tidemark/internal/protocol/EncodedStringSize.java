@@ -3,9 +3,7 @@ package io.tidemark.internal.protocol;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/**
- * Calculates the UTF-8 size of strings, to check size limits before a record is encoded.
- */
+/** Calculates the UTF-8 size of strings, to check size limits before a record is encoded. */
 public final class EncodedStringSize {
   private EncodedStringSize() {}
 

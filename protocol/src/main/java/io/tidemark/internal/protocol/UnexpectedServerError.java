@@ -7,9 +7,7 @@ import io.tidemark.common.ErrorCode;
  * an unexpected exception, which indicates a bug in Tidemark.
  */
 public final class UnexpectedServerError {
-  /**
-   * Not retriable, because a retry would trigger the same bug on the next node.
-   */
+  /** Not retriable, because a retry would trigger the same bug on the next node. */
   public static final ErrorCode ERROR = ErrorCode.UNKNOWN_SERVER_ERROR;
 
   private UnexpectedServerError() {}

@@ -13,9 +13,7 @@ final class AdaptiveLinger {
   /** The longest wait. Callers that are silent for this long are not expected any more. */
   static final long MAX_NANOS = 5_000_000;
 
-  /**
-   * Limits the penalty for useless waits. At this value, about one round in 256 still waits.
-   */
+  /** Limits the penalty for useless waits. At this value, about one round in 256 still waits. */
   private static final int MAX_MISS_PENALTY = 16;
 
   private final int fewestCalls;

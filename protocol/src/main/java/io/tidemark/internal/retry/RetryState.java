@@ -34,9 +34,7 @@ public final class RetryState {
     dueAt = time;
   }
 
-  /**
-   * Closes the request, because it is answered or obsolete. Later responses are ignored.
-   */
+  /** Closes the request, because it is answered or obsolete. Later responses are ignored. */
   public void end(long nextAt) {
     open = false;
     dueAt = nextAt;
@@ -54,9 +52,7 @@ public final class RetryState {
     return now >= dueAt;
   }
 
-  /**
-   * Returns whether an open request is due for a retry.
-   */
+  /** Returns whether an open request is due for a retry. */
   public boolean isLate(long now) {
     return open && isDue(now);
   }

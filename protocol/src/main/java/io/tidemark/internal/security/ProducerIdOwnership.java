@@ -39,8 +39,10 @@ public final class ProducerIdOwnership {
   @SuppressWarnings("unchecked") // The result has the type of the request.
   public static <A extends ReplicaResponse> ReplicaRequest<A> signed(
       Caller caller, ReplicaRequest<A> request) {
-    return request instanceof CoordinatorRequest forwarded && forwarded.body() instanceof InitProducer init
-        ? (ReplicaRequest<A>) new CoordinatorRequest(forwarded.partition(), init.by(caller.number()))
+    return request instanceof CoordinatorRequest forwarded
+            && forwarded.body() instanceof InitProducer init
+        ? (ReplicaRequest<A>)
+            new CoordinatorRequest(forwarded.partition(), init.by(caller.number()))
         : request;
   }
 }

@@ -150,7 +150,8 @@ public final class RequestGate {
       return commit.offsets().stream()
           .map(it -> RequiredPermission.topic(Operation.READ, topics.apply(it.partition())));
     } else if (request instanceof GroupRequest.CommitInTransaction transactional) {
-      return Stream.concat(Stream.of(transactional.producer().access()), topicsOf(transactional.commit()));
+      return Stream.concat(
+          Stream.of(transactional.producer().access()), topicsOf(transactional.commit()));
     } else if (request instanceof GroupRequest.DeleteOffsets deletion) {
       return deletion.partitions().stream()
           .map(it -> RequiredPermission.topic(Operation.READ, topics.apply(it)));

@@ -20,7 +20,7 @@ public final class ClientClusterCheck {
    * Returns the check for a connection to one node.
    *
    * @param isGone whether no other node of the known cluster responds. While one does, a successor
-   * is refused, because it may be only a restore drill
+   *     is refused, because it may be only a restore drill
    */
   public IdentityCheck checking(BooleanSupplier isGone) {
     return new IdentityCheck() {

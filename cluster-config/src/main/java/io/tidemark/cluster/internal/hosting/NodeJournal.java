@@ -75,9 +75,7 @@ public final class NodeJournal implements JournalPartitions {
   private final JournalTopic journal;
   private final List<CommandDeadlines> leaders;
 
-  /**
-   * The number of pending lookups of an entity's latest record, by partition.
-   */
+  /** The number of pending lookups of an entity's latest record, by partition. */
   private final AtomicIntegerArray recoveries;
 
   private final ActorSystem<?> system;
@@ -259,7 +257,8 @@ public final class NodeJournal implements JournalPartitions {
                         outcomeUnknown ? "The write may be stored" : "Nothing was written");
             result.completeExceptionally(
                 new JournalException(
-                    error, error == ErrorCode.INVALID_PARTITIONS ? partitionCountMismatch() : text));
+                    error,
+                    error == ErrorCode.INVALID_PARTITIONS ? partitionCountMismatch() : text));
           }
         };
     ensureHosted.run();

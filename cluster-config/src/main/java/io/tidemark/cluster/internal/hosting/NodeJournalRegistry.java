@@ -67,9 +67,7 @@ public final class NodeJournalRegistry implements NodeObserver {
         .map(it -> of(new JournalTopic(topic, it.partitions())));
   }
 
-  /**
-   * Returns the partitions of all journals.
-   */
+  /** Returns the partitions of all journals. */
   public List<PartitionId> partitions() {
     return journals.values().stream().flatMap(it -> it.partitions().stream()).distinct().toList();
   }

@@ -91,7 +91,8 @@ public final class StandbyHost implements NodeObserver {
     Optional<String> conflict = declared.conflictIn(standbySet.image());
     // Metadata from before the registration may have a topic that was removed since.
     if (conflict.isPresent()
-        && standbySet.image()
+        && standbySet
+            .image()
             .isRegistered(
                 new StateMachineHosts.Host(
                     node.self(), node.incarnation(), declared.retention()))) {
@@ -134,7 +135,8 @@ public final class StandbyHost implements NodeObserver {
   }
 
   private void tell(PartitionId partition) {
-    Hosted hostedTopic = hosted.get(standbySet.image().topicsById().get(partition.topicId()).name());
+    Hosted hostedTopic =
+        hosted.get(standbySet.image().topicsById().get(partition.topicId()).name());
     Running instance = running.computeIfAbsent(partition, it -> start(it, hostedTopic));
     if (instance != null) {
       instance.actor.tell(new CoordinatorRuntimeActor.ImageChanged(standbySet.image()));
@@ -175,7 +177,8 @@ public final class StandbyHost implements NodeObserver {
       return null;
     }
     node.replicas()
-        .attach(partition, (request, answer) -> instance.inbox.offer(request, answer, instance.actor));
+        .attach(
+            partition, (request, answer) -> instance.inbox.offer(request, answer, instance.actor));
     return instance;
   }
 

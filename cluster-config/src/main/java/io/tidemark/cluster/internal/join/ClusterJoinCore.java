@@ -144,7 +144,8 @@ final class ClusterJoinCore {
 
   private Decision lead(long now) {
     long respondingVoters = voters.stream().filter(this::hasAnswered).count();
-    boolean waitedLong = now - probingSince >= SILENCE_NANOS && 2 * respondingVoters > voters.size();
+    boolean waitedLong =
+        now - probingSince >= SILENCE_NANOS && 2 * respondingVoters > voters.size();
     boolean mayForm = nodes.stream().allMatch(this::hasAnswered) || waitedLong;
     return joinFirstMember().orElse(mayForm ? new Decision.Form() : WAIT);
   }

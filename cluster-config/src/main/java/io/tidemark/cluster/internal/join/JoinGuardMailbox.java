@@ -52,9 +52,7 @@ public final class JoinGuardMailbox
 
   private record Admitted(Envelope join) implements akka.actor.NoSerializationVerificationNeeded {}
 
-  /**
-   * Akka calls this constructor by reflection.
-   */
+  /** Akka calls this constructor by reflection. */
   public JoinGuardMailbox(ActorSystem.Settings settings, Config config) {}
 
   @Override
@@ -133,7 +131,8 @@ public final class JoinGuardMailbox
           .ifPresent(
               lasting ->
                   log.warn(
-                      () -> "This node forms no Akka cluster with another one: " + lasting.reason()));
+                      () ->
+                          "This node forms no Akka cluster with another one: " + lasting.reason()));
       return rejection.isEmpty();
     }
 

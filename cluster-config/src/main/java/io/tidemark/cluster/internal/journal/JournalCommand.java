@@ -83,9 +83,7 @@ public sealed interface JournalCommand {
    * The leader's reply to a command.
    *
    * @param head of the stream after the command; for a compaction limit, its number is the limit
-   *
    * @param position the log's end for a {@link Recover}, or after a missed deadline; otherwise −1
-   *
    * @param timeMs the leader's timestamp for new records, if there is a position
    */
   record Result(boolean accepted, StreamHead head, long position, long timeMs) {
@@ -131,7 +129,11 @@ public sealed interface JournalCommand {
 
   private void write(FieldWriter out) {
     if (this instanceof Append append) {
-      out.number(1).text(append.key()).number(append.number()).number(append.offset()).number(append.since());
+      out.number(1)
+          .text(append.key())
+          .number(append.number())
+          .number(append.offset())
+          .number(append.since());
       out.list(
           append.entries(),
           (to, e) ->

@@ -93,12 +93,19 @@ public sealed interface JournalRecord {
       out.number(4).number(range.minSequenceNr()).number(range.maxSequenceNr());
       out.number(range.minTimestamp()).number(range.maxTimestamp());
     } else if (this instanceof State state) {
-      out.number(5).number(state.node()).number(state.revision()).number(state.timestamp()).text(state.tag());
+      out.number(5)
+          .number(state.node())
+          .number(state.revision())
+          .number(state.timestamp())
+          .text(state.tag());
       SerializedPayload.writeOptional(out, state.value());
     } else if (this instanceof LargeValuePart part) {
       out.number(6).rest(part.bytes());
     } else if (this instanceof LargeValueCommit commit) {
-      out.number(7).number(commit.firstPart()).number(commit.lastPart()).number(commit.migrated() ? 1 : 0);
+      out.number(7)
+          .number(commit.firstPart())
+          .number(commit.lastPart())
+          .number(commit.migrated() ? 1 : 0);
       out.list(commit.tags(), FieldWriter::text);
     } else {
       throw new IllegalArgumentException("unknown record " + this);

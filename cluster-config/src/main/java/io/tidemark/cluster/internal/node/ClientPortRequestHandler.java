@@ -100,7 +100,8 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
   @Override
   public void ask(Caller caller, BrokerMessage request, int bytes, Consumer<Object> answer) {
     if (request instanceof DescribeTopic describe) {
-      broker.describeTopic(caller, describe.topic(), found -> answer.accept(withClientPorts(found)));
+      broker.describeTopic(
+          caller, describe.topic(), found -> answer.accept(withClientPorts(found)));
     } else if (request instanceof ListTopics list) {
 
       // The error says whether the broker's metadata is current.
@@ -124,7 +125,8 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
 
       CompletableFuture<GroupResponse> once = new CompletableFuture<>();
       once.thenAccept(
-          response -> answer.accept(new GroupAnswered(ask.requestId(), response.forNativeClient())));
+          response ->
+              answer.accept(new GroupAnswered(ask.requestId(), response.forNativeClient())));
       broker.group(caller, ask.request(), once::complete);
       once.completeOnTimeout(NO_COORDINATOR, MAX_WAIT_MS, TimeUnit.MILLISECONDS);
     } else {

@@ -26,9 +26,7 @@ final class ControlledShutdown {
   private static final Logger LOG = LoggerFactory.getLogger(ControlledShutdown.class);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-  /**
-   * How the wait for the handover ended.
-   */
+  /** How the wait for the handover ended. */
   private enum Outcome {
     HANDED_OVER,
     LAST,
@@ -72,7 +70,8 @@ final class ControlledShutdown {
     AskPattern.<NodeActor.Command, BrokerActor.Left>ask(
             node, NodeActor.Leave::new, timeout, system.scheduler())
         .whenComplete(
-            (left, failure) -> end.complete(failure == null ? Outcome.HANDED_OVER : Outcome.UNANSWERED));
+            (left, failure) ->
+                end.complete(failure == null ? Outcome.HANDED_OVER : Outcome.UNANSWERED));
     Cancellable polling =
         system
             .scheduler()

@@ -167,7 +167,8 @@ public final class Node implements Extension {
     ClusterClock.get(system)
         .lastRanAt(storage.directory().recordedTime().orElseGet(System::currentTimeMillis));
     this.metadataCache = new NodeMetadataCache(settings.brokerId(), incarnation);
-    this.gate = new RequestGate(new AclAuthorizer(security, metadataCache::image), metadataCache::topicOf);
+    this.gate =
+        new RequestGate(new AclAuthorizer(security, metadataCache::image), metadataCache::topicOf);
     this.replicas = new NodeReplicas(system, settings, storage, metadataCache, gate);
     LimitingProxies.forArtery(system);
     this.crashDetector =

@@ -68,7 +68,8 @@ public final class NodeReplicas {
     this.storage = storage;
     this.metadataCache = metadataCache;
     this.gate = gate;
-    this.peers = new PeerRequestRouter(DataChannels.get(system), running, metadataCache::image, gate);
+    this.peers =
+        new PeerRequestRouter(DataChannels.get(system), running, metadataCache::image, gate);
     ObjectStoreConnector store = new ObjectStoreConnector(system, settings, metadataCache);
     this.archive = store.archive();
     this.tiered = store.tiered();
@@ -174,7 +175,9 @@ public final class NodeReplicas {
             stores);
     shards =
         ReplicaSharding.start(
-            system, metadataCache::image, partition -> PartitionReplica.create(replicas, partition));
+            system,
+            metadataCache::image,
+            partition -> PartitionReplica.create(replicas, partition));
     UUID directoryId = storage.directory().directoryId();
     return ControllerReplica.create(
         new ControllerReplica.Setup(

@@ -51,7 +51,8 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
   private volatile boolean differed;
   private volatile long leaseEndsAt = Long.MIN_VALUE;
 
-  ObjectStoreConnector(ActorSystem<?> system, TidemarkSettings settings, NodeMetadataCache metadataCache) {
+  ObjectStoreConnector(
+      ActorSystem<?> system, TidemarkSettings settings, NodeMetadataCache metadataCache) {
     this.system = system;
     this.settings = settings;
     this.metadataCache = metadataCache;

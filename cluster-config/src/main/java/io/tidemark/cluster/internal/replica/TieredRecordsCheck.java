@@ -20,14 +20,10 @@ import java.util.concurrent.TimeUnit;
 final class TieredRecordsCheck {
   private static final String WORK = "Reading tiered records";
 
-  /**
-   * The longest time by which an unreachable store delays readiness.
-   */
+  /** The longest time by which an unreachable store delays readiness. */
   private static final long TIMEOUT_SECONDS = 10;
 
-  /**
-   * How many objects to list. One is not enough, because deletion markers may come first.
-   */
+  /** How many objects to list. One is not enough, because deletion markers may come first. */
   private static final int OBJECTS_TO_LIST = 16;
 
   private final ActorSystem<?> system;

@@ -8,9 +8,7 @@ import java.util.Locale;
 public enum PortKind {
   /** For records between nodes. */
   DATA,
-  /**
-   * Other nodes keep an idle connection to this port, to notice a crash of the process at once.
-   */
+  /** Other nodes keep an idle connection to this port, to notice a crash of the process at once. */
   LIVENESS,
   /** For Tidemark's clients outside of the cluster. */
   CLIENT;

@@ -33,9 +33,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   /** After so many reads, the other connections have their turn. */
   private static final int MAX_READS = 4;
 
-  /**
-   * Kept small, because an unauthenticated peer can make each connection buffer one such read.
-   */
+  /** Kept small, because an unauthenticated peer can make each connection buffer one such read. */
   private static final int UNFRAMED_BYTES = 32 << 10;
 
   /** Receives the frames, on the loop's thread. An exception closes the connection. */
@@ -139,9 +137,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     frameReader.takeArraysFrom(frames::take);
   }
 
-  /**
-   * Ends the handshake. The connection moves to the given loop after the current read.
-   */
+  /** Ends the handshake. The connection moves to the given loop after the current read. */
   public void open(SelectorLoop serving, Handler next, int maxFrameBytes) {
     cancelDeadline.run();
     frameReader.allow(maxFrameBytes);
@@ -149,9 +145,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     servingLoop = serving;
   }
 
-  /**
-   * Ends the handshake of a connection that is used only to detect a crash of the peer.
-   */
+  /** Ends the handshake of a connection that is used only to detect a crash of the peer. */
   public void keepIdle() {
     open(
         loop,
@@ -247,7 +241,8 @@ public final class FramedConnection implements SelectorLoop.Selectable {
         break;
       }
       if (handler instanceof Unframed unframed) {
-        unframed.received(frameReader.readBytes(tls == null ? UNFRAMED_BYTES : FrameReader.BUFFER_BYTES));
+        unframed.received(
+            frameReader.readBytes(tls == null ? UNFRAMED_BYTES : FrameReader.BUFFER_BYTES));
         more = false;
       } else {
         more = frameReader.read(this::receive);

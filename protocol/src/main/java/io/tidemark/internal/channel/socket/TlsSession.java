@@ -17,9 +17,7 @@ import javax.net.ssl.SSLSession;
  * the result of the next {@link #encrypt}.
  */
 public final class TlsSession {
-  /**
-   * Larger than the limit for Tidemark's own handshake, because TLS exchanges certificates.
-   */
+  /** Larger than the limit for Tidemark's own handshake, because TLS exchanges certificates. */
   private static final int MAX_HANDSHAKE_BYTES = 32 << 10;
 
   /**
@@ -36,9 +34,7 @@ public final class TlsSession {
 
   private final Supplier<SSLEngine> engines;
 
-  /**
-   * Created when the first bytes arrive, so that idle unauthenticated connections stay cheap.
-   */
+  /** Created when the first bytes arrive, so that idle unauthenticated connections stay cheap. */
   private SSLEngine engine;
 
   private ByteBuffer incompleteRecord = ByteBuffer.allocate(0);

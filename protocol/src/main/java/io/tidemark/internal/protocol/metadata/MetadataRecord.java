@@ -178,9 +178,7 @@ public sealed interface MetadataRecord {
   /** The new state of the continuous backup. */
   record BackupsChanged(BackupStatus status) implements MetadataRecord {}
 
-  /**
-   * Updates the cluster's right to write to its folder in the backup store.
-   */
+  /** Updates the cluster's right to write to its folder in the backup store. */
   record StoreWriterChanged(StoreOwnership writer) implements MetadataRecord {}
 
   /** The new state of the restore. In the phase NONE, no topic counts as restored any more. */

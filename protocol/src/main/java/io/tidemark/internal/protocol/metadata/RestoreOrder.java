@@ -8,9 +8,7 @@ import java.util.UUID;
  * Each node sends them when it registers, so that the controller can check that all nodes agree.
  *
  * @param clusterId whose backup to restore; {@link #NO_CLUSTER} if the store leaves no choice
- *
  * @param timeMs in ms since the epoch; {@link Long#MAX_VALUE} for the latest backup
- *
  * @param rehearsal whether this is a restore drill, in which timers, jobs and outboxes are paused
  */
 public record RestoreOrder(String url, UUID clusterId, long timeMs, boolean rehearsal) {

@@ -12,12 +12,10 @@ import java.util.UUID;
  * can therefore start above all earlier ones.
  *
  * @param removals how often a topic of this name was removed
- *
  * @param newest the longest times that the highest version has ever declared, which are kept so
- * that neither a rollback nor an outage shortens them
- *
+ *     that neither a rollback nor an outage shortens them
  * @param hosts the declaring processes; those that are no longer registered stay until the next
- * change
+ *     change
  */
 public record StateMachineHosts(int removals, DeclaredRetention newest, List<Host> hosts) {
   public static final StateMachineHosts NONE =

@@ -12,12 +12,9 @@ import java.util.List;
  * must therefore come from another cluster with the same ID.
  *
  * @param marks the last fencing token of each recent term, oldest first
- *
  * @param processes the processes that may write, by the lower halves of their incarnation IDs. A
- * clone runs in other processes
- *
+ *     clone runs in other processes
  * @param addresses a hash of each node's ID and address when the processes were admitted
- *
  * @param rival an address of a fenced cluster that also wants the folder; empty for none
  */
 public record StoreOwnership(
@@ -36,19 +33,14 @@ public record StoreOwnership(
    * A value that the controller writes to the store to claim the cluster's folder.
    *
    * @param number monotonic cluster time: roughly the milliseconds that it has run with backups
-   *
    * @param term identifies the process that has claimed the folder
    */
   public record FencingToken(long number, long term) {}
 
-  /**
-   * How the cluster treats a fencing token that it does not know.
-   */
+  /** How the cluster treats a fencing token that it does not know. */
   public enum Status {
     NORMAL,
-    /**
-     * A forced recovery of the quorum may have lost the most recent fencing tokens.
-     */
+    /** A forced recovery of the quorum may have lost the most recent fencing tokens. */
     RECOVERED,
     /** Another cluster has the folder. */
     FENCED

@@ -20,13 +20,9 @@ public record BackupRequest(PartitionId partition, int leaderEpoch, Kind kind, l
   public enum Kind {
     /** The leader does nothing. */
     DESCRIBE('d'),
-    /**
-     * The leader pauses its high watermark. Appends and replication continue.
-     */
+    /** The leader pauses its high watermark. Appends and replication continue. */
     HOLD('h'),
-    /**
-     * The leader also responds with its leader epochs, and then resumes its high watermark.
-     */
+    /** The leader also responds with its leader epochs, and then resumes its high watermark. */
     RELEASE('r'),
     /** The leader uploads its records below an offset as soon as it may. */
     UPLOAD('u'),

@@ -480,7 +480,10 @@ public final class GroupMemberCore {
     if (!heartbeat.isDue(now)) {
       return;
     }
-    if (settings.isAlone() || coordinator < 0 || leaveRequest.isOpen() || (leaving && held.isEmpty())) {
+    if (settings.isAlone()
+        || coordinator < 0
+        || leaveRequest.isOpen()
+        || (leaving && held.isEmpty())) {
       heartbeat.end(now);
     } else {
       out.add(

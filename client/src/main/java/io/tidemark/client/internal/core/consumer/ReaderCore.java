@@ -375,7 +375,8 @@ public class ReaderCore {
   /** Reads from another in-sync replica, because all of them have the committed records. */
   private void readFromFollower(long now) {
     failedReplicas.add(askedBroker);
-    preferred = state.isr().stream().filter(id -> !failedReplicas.contains(id)).findFirst().orElse(-1);
+    preferred =
+        state.isr().stream().filter(id -> !failedReplicas.contains(id)).findFirst().orElse(-1);
     preferredUntil = now + PREFERENCE_NANOS;
   }
 

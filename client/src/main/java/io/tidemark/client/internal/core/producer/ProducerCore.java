@@ -133,7 +133,8 @@ public final class ProducerCore {
     return new Failed(alone, error, partition, false, reason);
   }
 
-  private void sendDueBatches(PartitionBatchQueue queue, int partition, long now, List<ProducerEffect> out) {
+  private void sendDueBatches(
+      PartitionBatchQueue queue, int partition, long now, List<ProducerEffect> out) {
     if (queue.needsProducerId()) {
       withoutId.add(queue);
       askId(now, out);
@@ -153,7 +154,8 @@ public final class ProducerCore {
     if (!idRequest.awaits(requestId)) {
       return List.of();
     }
-    if (response instanceof ControllerResponse.ProducerIdGiven given && given.error() == ErrorCode.NONE) {
+    if (response instanceof ControllerResponse.ProducerIdGiven given
+        && given.error() == ErrorCode.NONE) {
       return producerIdGiven(given.producerId(), now);
     }
     // The next tick asks again, if a partition still needs an ID.
@@ -311,7 +313,9 @@ public final class ProducerCore {
 
   /** A flush behind the failed records still waits for the batches. */
   private void failEarly(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {
-    for (AwaitingMetadata next = awaitingMetadata.peek(); next != null; next = awaitingMetadata.peek()) {
+    for (AwaitingMetadata next = awaitingMetadata.peek();
+        next != null;
+        next = awaitingMetadata.peek()) {
       if (next instanceof EarlyFlush flush) {
         flushes.add(flush.token(), unsettled());
       } else if (next instanceof EarlyRecord sent && sent.at() <= oldest) {

@@ -85,7 +85,8 @@ public final class AdmissionControl {
     }
     double wait = ahead / answersPerNano;
     // The rate may still rise, as in a new JVM. So a forecast needs time, and a wide margin.
-    boolean isHopeless = backloggedIntervals * INTERVAL >= timeout / 4 && wait > 2.0 * (deadline - now);
+    boolean isHopeless =
+        backloggedIntervals * INTERVAL >= timeout / 4 && wait > 2.0 * (deadline - now);
     boolean refuses =
         isHopeless
             || (isOverloaded && wait > allowedWait(timeout))
@@ -103,7 +104,8 @@ public final class AdmissionControl {
   }
 
   private long allowedWait(long timeout) {
-    return Math.max(3 * baseRoundTrip, Math.min(timeout / 4, Math.max(OVERLOAD_WAIT, timeout / 120)));
+    return Math.max(
+        3 * baseRoundTrip, Math.min(timeout / 4, Math.max(OVERLOAD_WAIT, timeout / 120)));
   }
 
   /** A call was not started in time. Returns whether the load is the cause. */

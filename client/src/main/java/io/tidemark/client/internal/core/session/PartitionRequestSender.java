@@ -28,9 +28,7 @@ final class PartitionRequestSender {
   private static final long MAX_BACKOFF_NANOS = 500 * MS;
   private static final long NEVER = Long.MAX_VALUE;
 
-  /**
-   * The messaging and the clock that {@code SessionCore} provides.
-   */
+  /** The messaging and the clock that {@code SessionCore} provides. */
   interface Wire {
     long register(Consumer<SessionResponse> handler);
 

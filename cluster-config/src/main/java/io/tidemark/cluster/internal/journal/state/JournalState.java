@@ -203,7 +203,9 @@ public final class JournalState implements ReplicatedState {
     } else if (command instanceof Purge purge) {
       return purge(purge.persistenceId(), purge.stateTag());
     } else if (command instanceof JournalCommand.Recover recover) {
-      return isClosed() ? closed() : withPosition(true, headOf(recover.key(), keyOf(recover.key())));
+      return isClosed()
+          ? closed()
+          : withPosition(true, headOf(recover.key(), keyOf(recover.key())));
     } else if (command instanceof JournalCommand.WithDeadline timed) {
       return log.timestamp() < timed.deadlineMs()
           ? run(timed.command())
@@ -344,10 +346,12 @@ public final class JournalState implements ReplicatedState {
             ? compactionLimits.getOrDefault(name, SetCompactionLimit.RELEASE)
             : pending.head().number();
     boolean releases = hold.offset() < 0;
-    if (name.length() > 255 || !releases && currentLimit < 0 && compactionLimits.size() >= MAX_COMPACTION_LIMITS) {
+    if (name.length() > 255
+        || !releases && currentLimit < 0 && compactionLimits.size() >= MAX_COMPACTION_LIMITS) {
       return Result.failure(
           ErrorCode.INVALID_REQUEST,
-          "allowed are %s outboxes with names of 249 characters; remove one".formatted(MAX_COMPACTION_LIMITS));
+          "allowed are %s outboxes with names of 249 characters; remove one"
+              .formatted(MAX_COMPACTION_LIMITS));
     }
     if (releases && currentLimit >= 0) {
       write(name, keyOf(name), null, List.of(), new StreamHead(SetCompactionLimit.RELEASE, -1));
@@ -405,7 +409,8 @@ public final class JournalState implements ReplicatedState {
   @Override
   public void timePassed() {
     scans.timePassed();
-    indexMemory.report(CapacityLimit.OUTBOXES, (double) compactionLimits.size() / MAX_COMPACTION_LIMITS);
+    indexMemory.report(
+        CapacityLimit.OUTBOXES, (double) compactionLimits.size() / MAX_COMPACTION_LIMITS);
     if (copyMemory.bytes() > 0
         || bytesSinceCheckpoint < Math.max(checkpointBytes, index.bytes())
         || !host.isCaughtUp()
@@ -413,7 +418,8 @@ public final class JournalState implements ReplicatedState {
       return;
     }
     FieldWriter rest = new FieldWriter().bytes(host.checkpoint());
-    rest.list(compactionLimits.entrySet(), (out, it) -> out.text(it.getKey()).number(it.getValue()));
+    rest.list(
+        compactionLimits.entrySet(), (out, it) -> out.text(it.getKey()).number(it.getValue()));
     purges.write(rest);
     scans.write(rest);
     StreamIndexCheckpoint checkpoint = new StreamIndexCheckpoint(index.copy(), rest.toArray());

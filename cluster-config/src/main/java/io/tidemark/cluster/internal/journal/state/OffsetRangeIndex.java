@@ -59,8 +59,10 @@ final class OffsetRangeIndex {
 
   private void shrink() {
     while (ranges > MAX_RANGES / 4 * 3) {
-      int most = terms.values().stream().mapToInt(termRanges -> termRanges.size).max().orElseThrow();
-      terms.replaceAll((key, termRanges) -> termRanges.size > most / 2 ? termRanges.coarser() : termRanges);
+      int most =
+          terms.values().stream().mapToInt(termRanges -> termRanges.size).max().orElseThrow();
+      terms.replaceAll(
+          (key, termRanges) -> termRanges.size > most / 2 ? termRanges.coarser() : termRanges);
       ranges = terms.values().stream().mapToInt(termRanges -> termRanges.size / 2).sum();
     }
   }

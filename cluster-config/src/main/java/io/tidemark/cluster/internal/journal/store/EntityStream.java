@@ -69,7 +69,8 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
   }
 
   private CompletionStage<Result> append(long number, long offset, List<Entry> entries) {
-    return withEntityInErrors(streams.run(partition(), new Append(id.key(), number, offset, since, entries)));
+    return withEntityInErrors(
+        streams.run(partition(), new Append(id.key(), number, offset, since, entries)));
   }
 
   /**
@@ -98,7 +99,8 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
   }
 
   CompletionStage<Void> purge(String stateTag) {
-    return withEntityInErrors(streams.run(partition(), new JournalCommand.Purge(id.persistenceId(), stateTag)))
+    return withEntityInErrors(
+            streams.run(partition(), new JournalCommand.Purge(id.persistenceId(), stateTag)))
         .thenApply(result -> null);
   }
 
@@ -216,7 +218,8 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
                 writer[0] = "a writer on node " + state.node();
               } else if (value instanceof JournalRecord.Events write && !write.events().isEmpty()) {
                 writer[0] =
-                    "the writer %s on node %s".formatted(write.events().get(0).writer(), write.node());
+                    "the writer %s on node %s"
+                        .formatted(write.events().get(0).writer(), write.node());
               } else {
                 return !(value instanceof JournalRecord.LargeValueCommit);
               }
@@ -230,7 +233,9 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
         thrown -> {
           Throwable cause = FailureCauses.cause(thrown);
           throw new JournalException(
-              cause instanceof TidemarkException known ? known.error() : ErrorCode.UNKNOWN_SERVER_ERROR,
+              cause instanceof TidemarkException known
+                  ? known.error()
+                  : ErrorCode.UNKNOWN_SERVER_ERROR,
               "Entity %s: %s".formatted(id.persistenceId(), cause.getMessage()),
               cause);
         });

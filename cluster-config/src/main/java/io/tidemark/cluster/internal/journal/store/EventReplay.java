@@ -171,7 +171,9 @@ public final class EventReplay {
     Record record = unread.remove();
     if (value instanceof JournalRecord.Events write) {
       for (StoredEvent event : write.events()) {
-        if (event.sequenceNr() >= from && event.sequenceNr() > deletedTo && event.sequenceNr() <= to) {
+        if (event.sequenceNr() >= from
+            && event.sequenceNr() > deletedTo
+            && event.sequenceNr() <= to) {
           if (record.offset() > lastOffset) {
             throw purged();
           }

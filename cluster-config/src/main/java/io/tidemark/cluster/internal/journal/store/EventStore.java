@@ -87,7 +87,8 @@ public final class EventStore {
                     JournalRecord value = JournalRecord.decode(record.value());
                     if (value instanceof JournalRecord.LargeValueCommit
                         || (countsDeletions && value instanceof JournalRecord.EventsDeleted)
-                        || (value instanceof JournalRecord.Events write && !write.events().isEmpty())) {
+                        || (value instanceof JournalRecord.Events write
+                            && !write.events().isEmpty())) {
                       found[0] = record.offset();
                     }
                     return found[0] < 0;

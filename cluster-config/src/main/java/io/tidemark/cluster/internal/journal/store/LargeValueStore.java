@@ -49,7 +49,8 @@ public final class LargeValueStore {
   }
 
   static CompletionStage<ByteBuffer> load(EntityStream stream, LargeValueCommit large) {
-    long maxValueBytes = Math.min(MAX_BYTES, (large.lastPart() - large.firstPart() + 1) * stream.room());
+    long maxValueBytes =
+        Math.min(MAX_BYTES, (large.lastPart() - large.firstPart() + 1) * stream.room());
     return stream.withMemory(maxValueBytes, () -> join(stream, large));
   }
 

@@ -70,7 +70,8 @@ public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, in
                     "%s cannot read its entity type (%s). Check the replicas of %s-%s"
                         .formatted(reader, response.error(), streams.journal().topic(), partition));
               }
-              return new FieldReader(response.page().records().get(0).value()).list(FieldReader::text);
+              return new FieldReader(response.page().records().get(0).value())
+                  .list(FieldReader::text);
             });
   }
 
