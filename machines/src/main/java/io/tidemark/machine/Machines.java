@@ -1,5 +1,6 @@
 package io.tidemark.machine;
 
+import akka.Done;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
@@ -20,6 +21,7 @@ import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.machine.internal.CodecContext;
 import io.tidemark.machine.internal.ExternalCallExecutor;
+import io.tidemark.machine.internal.ExternalSessions;
 import io.tidemark.machine.internal.MachineTypeLogic;
 import io.tidemark.machine.internal.RunningTimersFile;
 import io.tidemark.machine.internal.core.MachineHost;
@@ -31,15 +33,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
  * The entry point for replicated state machines. Use {@link #get} on the nodes of a cluster, and
- * {@link #connect} in an application outside it. This class is thread-safe, and lives until its
- * actor system terminates.
+ * {@link #connect} in an application outside it. This class is thread-safe.
  *
  * <pre>{@code
  * MachineRef<Long> visits = Machines.get(system).init(COUNTER).refFor("visits");
@@ -62,7 +64,7 @@ public final class Machines implements Extension {
     @Override
     public Machines createExtension(ActorSystem<?> system) {
       StandbyHost standbys = Node.of(system).standbys();
-      return new Machines(system, standbys, standbys::client);
+      return new Machines(system, standbys, standbys::client, null);
     }
   }
 
@@ -71,6 +73,7 @@ public final class Machines implements Extension {
   private final ActorSystem<?> system;
   private final @Nullable StandbyHost standbys;
   private final Function<String, SessionClient> clients;
+  private final @Nullable ExternalSessions external;
   private final CodecContext codec;
   private final TimerCrashGuard guard;
   private final ElasticThreadPool pool;
@@ -80,7 +83,9 @@ public final class Machines implements Extension {
   private Machines(
       ActorSystem<?> system,
       @Nullable StandbyHost standbys,
-      Function<String, SessionClient> clients) {
+      Function<String, SessionClient> clients,
+      @Nullable ExternalSessions external) {
+    this.external = external;
     this.system = system;
     this.standbys = standbys;
     this.clients = clients;
@@ -111,8 +116,8 @@ public final class Machines implements Extension {
    * brokers' client ports. The actor system needs no remoting and hosts no state machines. The ACLs
    * on {@link MachineType#topic} apply.
    *
-   * <p>Create one client and share it, because each has its own connections and sessions until the
-   * actor system terminates.
+   * <p>Create one client and share it, because each has its own connections and sessions until you
+   * call {@link #stop} or the actor system terminates.
    *
    * @param bootstrap the client ports of one or more brokers, as {@code host:port}
    * @throws IllegalArgumentException if an address or a setting is invalid
@@ -122,11 +127,26 @@ public final class Machines implements Extension {
 
     TidemarkClient.checkSettings(typed.settings().config());
     ClusterNodes nodes = ClusterNodes.ofClientPorts(typed, bootstrap);
-    Map<String, SessionClient> clients = new ConcurrentHashMap<>();
-    return new Machines(
-        typed,
-        null,
-        topic -> clients.computeIfAbsent(topic, it -> new SessionClient(typed, nodes, it, -1)));
+    ExternalSessions sessions = new ExternalSessions(typed, nodes);
+    return new Machines(typed, null, sessions::forTopic, sessions);
+  }
+
+  /**
+   * Stops a client from {@link #connect} and closes its connections. Unanswered and later requests
+   * fail with {@code CLIENT_CLOSED}, and starting another type throws an {@link
+   * IllegalStateException}. Calling this method again has no further effect.
+   *
+   * @return a stage that completes when the client has stopped. For the instance from {@link #get},
+   *     it fails with an {@link IllegalStateException}, because a node's state machines stop only
+   *     with the node
+   */
+  public CompletionStage<Done> stop() {
+    if (external == null) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException(
+              "A node's state machines cannot be stopped separately, because the node hosts their replicas. Stop the whole node with Tidemark.stop() instead."));
+    }
+    return pool.deliver(external.stop());
   }
 
   /**

@@ -1,7 +1,7 @@
 package io.tidemark.scaladsl
 
 import akka.annotation.ApiMayChange
-import akka.NotUsed
+import akka.{Done, NotUsed}
 import akka.actor.ClassicActorSystemProvider
 import akka.stream.scaladsl.{Flow, Source}
 import io.tidemark.client.ConsumerRecord
@@ -22,6 +22,9 @@ final class Machines private (val asJava: machine.Machines) {
 
   /** Lists, retries and discards the failing timers of the type with this name. */
   def parkedWork(machineType: String): ParkedWork = new ParkedWork(asJava.parkedWork(machineType))
+
+  /** Stops a client from `connect`, and fails its unanswered requests. */
+  def stop(): Future[Done] = asJava.stop().future
 }
 
 object Machines {

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.session;
 
+import akka.Done;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -33,6 +34,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -54,9 +57,11 @@ public final class SessionClient {
   private static final Duration TICK = Duration.ofMillis(20);
   private static final Duration IDLE_TICK = Duration.ofSeconds(1);
   private static final String ENDED =
-      "the client has failed, or its actor system is terminated or shutting down";
+      "the client was stopped or has failed, or its actor system is terminated or shutting down";
 
   private record Wake() implements DeadLetterSuppression {}
+
+  private record Stop() implements DeadLetterSuppression {}
 
   private record Tick() implements DeadLetterSuppression {}
 
@@ -72,6 +77,7 @@ public final class SessionClient {
   private final ActorRef<Object> actor;
   private volatile AtomicLongArray positions = new AtomicLongArray(0);
   private volatile boolean hasEnded;
+  private final CompletableFuture<Done> stopped = new CompletableFuture<>();
 
   /**
    * @param localBroker the broker of this process; −1 for none
@@ -133,6 +139,12 @@ public final class SessionClient {
   public long position(IntUnaryOperator partitionOf) {
     AtomicLongArray known = positions;
     return known.length() == 0 ? 0 : known.get(partitionOf.applyAsInt(known.length()));
+  }
+
+  /** Fails all unanswered and later calls, and completes when the actor has stopped. */
+  public CompletionStage<Done> stop() {
+    actor.tell(new Stop());
+    return stopped.copy();
   }
 
   private void failQueued() {
@@ -238,6 +250,7 @@ public final class SessionClient {
           .onMessage(Wake.class, wake -> flush())
           .onMessage(Tick.class, this::onTick)
           .onMessage(TopicDescribed.class, this::onDescribed)
+          .onMessage(Stop.class, stop -> Behaviors.stopped())
           .onSignal(PostStop.class, this::onPostStop)
           .build();
     }
@@ -280,6 +293,7 @@ public final class SessionClient {
       replies.close();
       core.failAll(ErrorCode.CLIENT_CLOSED, ENDED);
       failQueued();
+      stopped.complete(Done.done());
       return this;
     }
 

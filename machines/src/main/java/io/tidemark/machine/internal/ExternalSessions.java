@@ -1,0 +1,45 @@
+package io.tidemark.machine.internal;
+
+import akka.Done;
+import akka.actor.typed.ActorSystem;
+import io.tidemark.client.internal.session.SessionClient;
+import io.tidemark.client.internal.transport.ClusterNodes;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Owns the connections and sessions of an application that uses state machines from outside the
+ * cluster, so that they can be closed together. There is one session per topic. This class is
+ * thread-safe.
+ */
+public final class ExternalSessions {
+  private final ActorSystem<?> system;
+  private final ClusterNodes nodes;
+  private final Map<String, SessionClient> byTopic = new HashMap<>();
+  private boolean isStopped;
+
+  public ExternalSessions(ActorSystem<?> system, ClusterNodes nodes) {
+    this.system = system;
+    this.nodes = nodes;
+  }
+
+  public synchronized SessionClient forTopic(String topic) {
+    if (isStopped) {
+      throw new IllegalStateException(
+          "Cannot use topic '%s', because this client was stopped. Call Machines.connect again."
+              .formatted(topic));
+    }
+    return byTopic.computeIfAbsent(topic, absent -> new SessionClient(system, nodes, topic, -1));
+  }
+
+  public synchronized CompletionStage<Done> stop() {
+    isStopped = true;
+    CompletionStage<Done> all = CompletableFuture.completedFuture(Done.done());
+    for (SessionClient session : byTopic.values()) {
+      all = all.thenCombine(session.stop(), (earlier, done) -> done);
+    }
+    return all.whenComplete((done, failure) -> nodes.close());
+  }
+}
