@@ -178,7 +178,7 @@ public final class Outbox {
       MachineSet<E, ?> machines,
       String name,
       ProducerSettings<K, V> producer,
-      BiFunction<String, ? super E, List<ProducerRecord<K, V>>> messages) {
+      BiFunction<String, E, List<ProducerRecord<K, V>>> messages) {
     MachineOutboxLog log = new MachineOutboxLog(StartedMachineType.of(machines), name);
     // A snapshot may replace events at once, so the holds precede this node's next commands.
     // The stream repeats them, and reports a failure.
