@@ -20,8 +20,10 @@ object Outbox {
 
   /** Call it on each node, right after `init`. `records` gets a machine's ID and one event. */
   def start[E, K, V](machines: MachineSet[E, _], name: String, producer: ProducerSettings[K, V])(
-      records: (String, E) => Seq[ProducerRecord[K, V]]): Outbox =
-    new Outbox(entities.Outbox.start[E, K, V](machines.asJava, name, producer, (id: String, event: E) => records(id, event).asJava))
+      records: (String, E) => Seq[ProducerRecord[K, V]]): Outbox = {
+    val messages: java.util.function.BiFunction[String, E, java.util.List[ProducerRecord[K, V]]] = records(_, _).asJava
+    new Outbox(entities.Outbox.start[E, K, V](machines.asJava, name, producer, messages))
+  }
 
   /** Forgets an outbox that no node runs any more, so that it holds back no events. */
   def remove(machines: MachineSet[_, _], name: String): Future[Done] = entities.Outbox.remove(machines.asJava, name).done
