@@ -9,7 +9,7 @@
   <version>${revision}</version>
   <packaging>pom</packaging>
   <name>Tidemark</name>
-  <description>A replicated, partitioned, durable log that lives inside an Akka application</description>
+  <description>A replicated log, replicated state machines and a journal for event-sourced entities, embedded in an Akka application</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>

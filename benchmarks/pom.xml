@@ -9,7 +9,7 @@
     <version>${revision}</version>
   </parent>
   <artifactId>tidemark-benchmarks</artifactId>
-  <description>Measurements and attacks: of real nodes, against others, and of single pieces</description>
+  <description>Benchmarks, comparisons with other systems, and chaos tests</description>
 
   <properties>
     <jmh.version>1.37</jmh.version>

@@ -9,7 +9,7 @@
   <version>${revision}</version>
   <packaging>pom</packaging>
   <name>Tidemark BOM</name>
-  <description>The versions of Tidemark's modules, and of the modules of Akka and Jackson that fit them</description>
+  <description>Aligns the versions of Tidemark's modules with compatible versions of Akka and Jackson</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-client</artifactId>
   <name>Tidemark client</name>
-  <description>Producers, consumers, transactions and administration</description>
+  <description>Producers, consumers, transactions and administration for Tidemark's replicated log</description>
 
   <properties>
     <module.name>io.tidemark.client</module.name>

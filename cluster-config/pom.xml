@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-cluster-config</artifactId>
   <name>Tidemark node</name>
-  <description>Nodes in an application: the Tidemark extension, sharding and settings</description>
+  <description>Runs a Tidemark node inside an application: the extension, its configuration and the sharding of replicas</description>
 
   <properties>
     <module.name>io.tidemark.cluster</module.name>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-entities</artifactId>
   <name>Tidemark entities</name>
-  <description>Akka Persistence on Tidemark's replicated log, and fail-over of sharded entities and cluster singletons</description>
+  <description>Akka Persistence on Tidemark's replicated log, and fast failover for sharded entities and cluster singletons</description>
 
   <properties>
     <module.name>io.tidemark.entities</module.name>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-kafka-protocol</artifactId>
   <name>Tidemark Kafka protocol</name>
-  <description>A port for Kafka's clients</description>
+  <description>Serves Kafka's wire protocol, so that Kafka's clients and tools can connect to Tidemark nodes</description>
 
   <properties>
     <module.name>io.tidemark.kafka</module.name>

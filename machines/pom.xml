@@ -9,8 +9,8 @@
     <version>${revision}</version>
   </parent>
   <artifactId>tidemark-machines</artifactId>
-  <name>Tidemark machines</name>
-  <description>Replicated state machines, and on them a map, locks, leader election, scheduled jobs and a lease</description>
+  <name>Tidemark state machines</name>
+  <description>Replicated state machines with timers and sagas, and a built-in map, locks, leader election and scheduled jobs</description>
 
   <properties>
     <module.name>io.tidemark.machines</module.name>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-persistence</artifactId>
   <name>Tidemark persistence</name>
-  <description>The disk: record batches, the event-sourced log and the Akka Persistence plugin</description>
+  <description>Local storage for a node: record batches, event-sourced partition logs and a file-based Akka Persistence plugin</description>
 
   <properties>
     <module.name>io.tidemark.persistence</module.name>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-protocol</artifactId>
   <name>Tidemark protocol</name>
-  <description>What clients and nodes share: requests, their formats, connections and security</description>
+  <description>The requests, wire formats, connections and security that Tidemark clients and nodes share</description>
 
   <properties>
     <module.name>io.tidemark.protocol</module.name>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-replication-actors</artifactId>
   <name>Tidemark replication</name>
-  <description>The server: partition replicas, the controller quorum and coordinators</description>
+  <description>Leader and follower replication, the Raft-like controller quorum, and the group and transaction coordinators</description>
 
   <properties>
     <module.name>io.tidemark.replication</module.name>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-s3</artifactId>
   <name>Tidemark S3</name>
-  <description>Backups and old records in Amazon S3, or in another store that speaks its protocol</description>
+  <description>Backups and tiered storage in Amazon S3 or a compatible object store</description>
 
   <properties>
     <module.name>io.tidemark.s3</module.name>

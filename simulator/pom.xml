@@ -9,7 +9,7 @@
     <version>${revision}</version>
   </parent>
   <artifactId>tidemark-simulator</artifactId>
-  <description>Runs the cores of whole clusters in virtual time, with faults from a seed</description>
+  <description>Simulates whole clusters deterministically, in virtual time and with injected faults</description>
 
   <properties>
     <maven.install.skip>true</maven.install.skip>

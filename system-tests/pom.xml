@@ -9,7 +9,7 @@
     <version>${revision}</version>
   </parent>
   <artifactId>tidemark-system-tests</artifactId>
-  <description>Tests of the whole: with processes, with Kafka's real clients, and of the architecture</description>
+  <description>Multi-JVM, end-to-end, Kafka compatibility and architecture tests</description>
 
   <properties>
     <maven.install.skip>true</maven.install.skip>

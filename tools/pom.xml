@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-tools</artifactId>
   <name>Tidemark command line</name>
-  <description>The command line: node, status, demo, log and quorum</description>
+  <description>Commands to run, inspect, back up and repair a Tidemark cluster</description>
 
   <properties>
     <module.name>io.tidemark.tools</module.name>

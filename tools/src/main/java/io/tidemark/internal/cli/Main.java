@@ -24,7 +24,10 @@ import picocli.CommandLine.Command;
     name = "tidemark",
     mixinStandardHelpOptions = true,
     versionProvider = VersionProvider.class,
-    description = "A replicated, partitioned, durable log that lives inside an Akka application.",
+    description =
+        "Tidemark embeds a replicated log, replicated state machines and a journal for"
+            + " event-sourced entities in an Akka application. These commands run, inspect, back up"
+            + " and repair a cluster. To see a failover, start with 'bin/tidemark demo'.",
     footer =
         "%nbin/tidemark bench --help: benchmarks and chaos tests (only with the sources)."
             + "%nbin/tidemark simulate --help: clusters in virtual time (only with the sources)."
