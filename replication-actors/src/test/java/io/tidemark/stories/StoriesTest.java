@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /**
@@ -36,6 +37,14 @@ class StoriesTest {
       assertFalse(tests.isEmpty());
       return tests;
     }
+  }
+
+  @Test
+  void the_story_on_the_concepts_page_shows_what_the_code_does() throws IOException {
+    String page = Files.readString(Path.of("..", "docs", "learn", "concepts.md"));
+    String story = page.split("```text\n", -1)[1].split("```", -1)[0];
+
+    assertEquals(story, run(story));
   }
 
   private static void check(Path file) throws IOException {
