@@ -74,6 +74,7 @@ public class BrokerCore {
   private final BrokerMetadataCache metadataCache = new BrokerMetadataCache();
   private final ReadinessReporter readiness;
   private final BrokerTickSchedule ticks = new BrokerTickSchedule();
+  private final DeletedTopicNames deletedTopics = new DeletedTopicNames();
   private MetadataImage image = MetadataImage.EMPTY;
   private final RequestIdGenerator ids = new RequestIdGenerator(1);
   private final RetryState reporting = new RetryState(ids);
@@ -203,6 +204,7 @@ public class BrokerCore {
   private void metadataChanged(MetadataChange change, long now, List<BrokerEffect> out) {
     image = change.after();
     metadataCache.imageChanged(image, self(), lifecycle.incarnation());
+    deletedTopics.changed(change);
     views.changed(change);
     logFailures.changed(change);
     readiness.changed(change);
@@ -440,7 +442,7 @@ public class BrokerCore {
 
   /** A readable name: the topic's name and the partition's number. */
   public String nameOf(PartitionId partition) {
-    return image.nameOf(partition);
+    return deletedTopics.nameOf(partition, image);
   }
 
   /** Compares the replicas with the metadata, so that lost or outdated reports are repeated. */

@@ -1,6 +1,7 @@
 package io.tidemark.internal.cli;
 
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.openqa.selenium.Keys.ENTER;
 
@@ -194,6 +195,8 @@ class DashboardBrowserTest {
     page.await("h1", "partitions are under-replicated");
     page.await("#events", "became the leader");
     page.await("#table", "offline");
+    assertThat(page.evaluate("document.querySelector('#events').innerText"))
+        .doesNotContainPattern("topic '\\p{XDigit}{8}-");
     page.screenshot("dashboard-node-down");
 
     page.screen(390, 1400, "light");

@@ -15,7 +15,9 @@ import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.wire.BrokerActorLookup;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicaMessage;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -48,10 +50,13 @@ final class LogFileEffectExecutor {
   /** Effects that the core repeats until they are done. */
   private final Set<BrokerEffect> inProgress = new HashSet<>();
 
+  /** A problem is cleared by its name, and the topic's name may become known only in between. */
+  private final Map<BrokerEffect, String> failing = new HashMap<>();
+
   /**
    * An effect of {@link #inProgress} has ended; {@code result} is null when the core needs none.
    */
-  record Ended(BrokerEffect effect, BrokerInput result, Throwable failure)
+  record Ended(BrokerEffect.LogFileEffect effect, BrokerInput result, Throwable failure)
       implements BrokerMessage.Local {}
 
   LogFileEffectExecutor(
@@ -167,17 +172,23 @@ final class LogFileEffectExecutor {
   /** Returns the input for the core, if there is one. */
   Optional<BrokerInput> ended(Ended ended) {
     inProgress.remove(ended.effect());
-    String work = "Moving or deleting a log (%s)".formatted(ended.effect());
+    String log =
+        "the log of %s (%s)"
+            .formatted(
+                names.apply(ended.effect().partition()), ended.effect().getClass().getSimpleName());
+    String work = failing.getOrDefault(ended.effect(), "Moving or deleting " + log);
     if (ended.failure() != null) {
+      failing.put(ended.effect(), work);
       BackgroundFailures.get(context.getSystem()).report(work, ended.failure());
       new BackgroundLogger(context)
           .warn(
-              "Cannot move or delete a log ({}); the broker tries again, at the latest after its next start",
-              ended.effect(),
+              "Cannot move or delete {}; the broker tries again, at the latest after its next start",
+              log,
               ended.failure());
       return Optional.empty();
     }
     BackgroundFailures.get(context.getSystem()).clear(work);
+    failing.remove(ended.effect());
     return Optional.ofNullable(ended.result());
   }
 }

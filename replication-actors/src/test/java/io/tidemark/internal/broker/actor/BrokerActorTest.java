@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker.actor;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,6 +14,7 @@ import ch.qos.logback.core.AppenderBase;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.BrokerInput;
+import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.controller.actor.ControllerReplica.ControllerMoved;
 import io.tidemark.internal.controller.actor.ControllerReplica.ImageChanged;
 import io.tidemark.internal.coordinator.group.GroupSettings;
@@ -28,6 +30,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.actor.LocalReplicas;
+import io.tidemark.internal.replica.actor.TruncationRecorder;
 import io.tidemark.internal.replica.model.ReplicaNotice.ReplicaFailed;
 import io.tidemark.internal.security.Authorizer;
 import io.tidemark.internal.security.RequestGate;
@@ -219,5 +222,43 @@ class BrokerActorTest {
     TestProbe<TopicDescribed> requester = kit.createTestProbe();
     broker.tell(new BrokerMessage.DescribeTopic(topic, requester.getRef()));
     return requester.receiveMessage(TIMEOUT);
+  }
+
+  @Test
+  void all_truncations_are_counted_but_only_the_first_ten_become_events() {
+    for (int i = 0; i < 3_000; i++) {
+      broker.tell(new TruncationRecorder.Truncated(2, "truncation " + i));
+    }
+
+    assertThat(status().truncatedRecords()).isEqualTo(6_000);
+    assertThat(status().notices())
+        .filteredOn(it -> it.message().startsWith("truncation"))
+        .hasSize(10);
+  }
+
+  @Test
+  void a_replica_that_fails_after_the_deletion_of_its_topic_is_reported_by_name() {
+    MetadataImage created =
+        MetadataImage.EMPTY
+            .apply(0, registration(INCARNATION))
+            .apply(1, new MetadataRecord.TopicCreated("orders", PARTITION.topicId(), Map.of()))
+            .apply(
+                2,
+                new MetadataRecord.PartitionChanged(
+                    PARTITION,
+                    new PartitionState(List.of(3), List.of(3), List.of(), 3, 1, 1, false)));
+    MetadataImage deleted = created.apply(3, new MetadataRecord.TopicDeleted(PARTITION.topicId()));
+    broker.tell(new ImageChanged(MetadataChange.to(created)));
+    broker.tell(new ImageChanged(MetadataChange.between(created, deleted)));
+
+    broker.tell(new ReplicaFailed(PARTITION, 1, "the disk failed", false));
+
+    assertThat(status().notices()).anyMatch(it -> it.message().contains("topic 'orders'"));
+  }
+
+  private BrokerStatus status() {
+    TestProbe<BrokerStatus> answer = kit.createTestProbe();
+    broker.tell(new BrokerActor.Inspect(MetadataImage.EMPTY, answer.getRef()::tell));
+    return answer.receiveMessage(TIMEOUT);
   }
 }

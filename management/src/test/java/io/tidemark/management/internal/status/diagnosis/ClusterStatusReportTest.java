@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status.diagnosis;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -508,5 +509,20 @@ class ClusterStatusReportTest {
     assertEquals(
         "Job 'a: b. c' fails. The details need a login that may read machines and entities.",
         problem.withoutData().text());
+  }
+
+  @Test
+  void an_event_still_names_its_topic_after_the_topic_is_deleted() {
+    MetadataImage before = image;
+    ledBy(2, 1, 2, 3);
+    ClusterHistory history = new ClusterHistory();
+    ClusterHistory.changesIn(MetadataChange.between(before, image))
+        .forEach(it -> history.add(it, 0));
+
+    apply(new MetadataRecord.TopicDeleted(ORDERS.topicId()));
+
+    assertThat(history.events(view(), List.of()))
+        .extracting(ClusterHistoryEvent::text)
+        .containsExactly("Node 2 became the leader of partition 0 of topic 'orders'");
   }
 }
