@@ -131,6 +131,20 @@ class DashboardApiTest {
   }
 
   @Test
+  void a_partition_has_its_offsets_and_leader_epochs_for_those_who_may_describe_it()
+      throws Exception {
+    String partition = "partition?topic=orders&partition=0";
+    bob.await(partition, it -> it.at("/replicas/0/highWatermark").asInt() == 200);
+
+    assertEquals(
+        "[{\"epoch\":0,\"startOffset\":0}]",
+        bob.get(partition).at("/replicas/0/epochs").toString());
+    assertEquals(400, bob.send("GET", "partition?topic=orders&partition=1").statusCode());
+    assertEquals(403, bob.send("GET", "partition?topic=salaries&partition=0").statusCode());
+    assertEquals(404, ada.send("GET", "partition?topic=none&partition=0").statusCode());
+  }
+
+  @Test
   void records_are_found_by_offset_time_and_key() throws Exception {
     assertEquals(List.of("198", "199"), offsets("&offset=198"));
     assertEquals(List.of("199"), offsets("&time=1970-01-01T00:03:19Z"));

@@ -27,6 +27,7 @@ final class DashboardPage {
         read("dom.js")
             + read("views.js")
             + read("machine.js")
+            + read("partition.js")
             + read("changes.js")
             + read("page.js");
     String html = read("page.html").replace("/* style */", style).replace("/* script */", script);

@@ -8,7 +8,7 @@ const SEARCH_REQUESTS = 30;
 const SEARCH_RECORDS = 50;
 const MAX_IN_URI = 500;
 const RATE_SAMPLES = 60;
-const TITLES = {partitions: 'Partitions', topics: 'Topics', topic: 'Topic', groups: 'Consumer groups', group: 'Group', records: 'Records', machine: 'Machine', entity: 'History', logging: 'Log levels of this node'};
+const TITLES = {partitions: 'Partitions', partition: 'Partition', topics: 'Topics', topic: 'Topic', groups: 'Consumer groups', group: 'Group', records: 'Records', machine: 'Machine', entity: 'History', logging: 'Log levels of this node'};
 
 /** Replaced at each change, so that late answers for an earlier one can be dropped. */
 let place;
@@ -72,6 +72,14 @@ async function loadTable(at) {
   offer('next', from + pageRows < total && {from: from + pageRows});
 }
 
+async function loadPartition(at) {
+  const report = await api('partition', at.query);
+  if (at !== place) return;
+  show('title', partitionTitle(report));
+  show('table', partitionView(report));
+  show('note', link('Show the records of this partition', 'records', at.query));
+}
+
 async function loadTopic(at) {
   const topic = await api('topic', at.query);
   if (at !== place) return;
@@ -132,7 +140,7 @@ const showError = error => show('error', error.message);
 
 function load() {
   const at = place;
-  const loader = {topic: loadTopic, records: loadRecords, machine: loadMachine, entity: loadHistory, logging: loadLevels}[at.view] ?? loadTable;
+  const loader = {partition: loadPartition, topic: loadTopic, records: loadRecords, machine: loadMachine, entity: loadHistory, logging: loadLevels}[at.view] ?? loadTable;
   return loader(at).then(() => at === place && show('error'), error => at === place && showError(error));
 }
 
@@ -156,7 +164,7 @@ function navigate() {
 }
 
 async function refresh() {
-  if (!document.hidden) await Promise.all([loadStatus(), place.view in TABLES && load()]);
+  if (!document.hidden) await Promise.all([loadStatus(), (place.view in TABLES || place.view === 'partition') && load()]);
   setTimeout(refresh, REFRESH_MS);
 }
 

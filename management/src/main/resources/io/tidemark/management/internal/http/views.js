@@ -10,6 +10,8 @@ function showHeadline(tone, summary, detail) {
   document.title = `${summary} · Tidemark`;
 }
 
+const eventItem = ({severity, timeMs, text}) => el(`li.${severity}`, el('time', time(timeMs)), text);
+
 function showStatus({healthy, summary, problems, reportedBy, featureLevel, counts, nodes, events, failovers, machines}) {
   const worst = problems.some(it => it.severity === 'CRITICAL') ? 'CRITICAL' : 'WARNING';
   showHeadline(healthy ? 'GOOD' : worst, summary,
@@ -18,7 +20,7 @@ function showStatus({healthy, summary, problems, reportedBy, featureLevel, count
   show('problems', problems.map(it =>
     el('li', pill(it.severity, it.severity), el('div', el('b', it.text), el('p.muted', it.advice)))));
   show('nodes', nodes.map(nodeCard));
-  show('events', events.map(it => el(`li.${it.severity}`, el('time', time(it.timeMs)), it.text)));
+  show('events', events.map(eventItem));
   show('type-names', machines.map(it => el('option', it.type)));
   show('types', table(['Type', 'Machines', 'In memory', 'Timers', 'Pending', 'Parked', 'Partitions led', 'Replicas loaded'], machines.map(it => [
     link(it.type, 'machine', {type: it.type}), number(it.machines), number(it.inMemory), number(it.timers),
@@ -92,7 +94,7 @@ function replicaChip(replica, leader) {
       replica.node !== leader && el('small', `lag ${number(replica.lag)}`)));
 }
 
-const partitionLink = ({topic, partition}, more) => link(`${topic}-${partition}`, 'records', {topic, partition, ...more});
+const partitionLink = ({topic, partition}, view, more) => link(`${topic}-${partition}`, view, {topic, partition, ...more});
 
 function progress({lag, stalledMs}) {
   if (stalledMs > 0) return pill('WARNING', `no commit for ${duration(stalledMs)}`);
@@ -119,7 +121,7 @@ const TABLES = {
   partitions: {
     headings: ['Partition', 'Epoch', 'Replicas: log end / high watermark'],
     cells: row => [
-      [partitionLink(row), ' ', row.leader < 0 && pill('CRITICAL', 'no leader')],
+      [partitionLink(row, 'partition'), ' ', row.leader < 0 && pill('CRITICAL', 'no leader')],
       row.epoch,
       el('div.replicas', row.replicas.map(it => replicaChip(it, row.leader)))],
   },
@@ -130,7 +132,7 @@ const TABLES = {
   group: {
     headings: ['Partition', 'Member', 'Committed', 'High watermark', 'Lag', 'Progress'],
     cells: row => [
-      partitionLink(row, {offset: Math.max(0, row.committed)}),
+      partitionLink(row, 'records', {offset: Math.max(0, row.committed)}),
       row.member ?? '–', number(row.committed), number(row.highWatermark), number(row.lag), progress(row)],
   },
 };
