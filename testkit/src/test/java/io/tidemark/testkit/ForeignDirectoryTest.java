@@ -93,6 +93,10 @@ class ForeignDirectoryTest {
       assertEquals(List.of(), quorumOf(cluster).observers());
       assertFalse(
           Node.of(foreign.system()).broker().image().topicsByName().containsKey("payments"));
+
+      await(foreign.stop());
+      await(foreign.stop());
+      assertTrue(foreign.system().whenTerminated().isCompleted());
     }
   }
 

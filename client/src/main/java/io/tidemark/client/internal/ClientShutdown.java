@@ -40,7 +40,7 @@ public final class ClientShutdown {
   public void addProducer(Supplier<CompletionStage<Done>> close) {
     producers.add(close);
     if (isStopped) {
-      close.get();
+      closeAll(Set.of(close));
     }
   }
 
