@@ -44,7 +44,8 @@ import java.util.function.Predicate;
  * other, so that the offsets are the same in every run.
  *
  * <p>Invariant: each step ends when the nodes report its outcome, and that outcome lasts until the
- * next step begins. So neither a busy host nor a slow observer changes the result.
+ * next step begins (or the raised session timeout of five minutes expires). So neither a busy host
+ * nor a slow observer changes the result.
  */
 public final class DivergenceTimeline {
   public static final String TOPIC = "demo";
