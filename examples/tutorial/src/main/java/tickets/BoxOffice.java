@@ -15,7 +15,7 @@ import java.util.concurrent.CompletionStage;
 
 /** Sells tickets. Each node has one, and reaches all shows and all customers through it. */
 final class BoxOffice {
-  private static final Duration ATTEMPT = Duration.ofSeconds(1);
+  private static final Duration ASK_TIMEOUT = Duration.ofSeconds(1);
   private static final int RETRIES = 60;
 
   private final ActorSystem<?> system;
@@ -29,18 +29,20 @@ final class BoxOffice {
     sharding.init(Entity.of(Customer.TYPE, entity -> new Customer(entity.getEntityId())));
   }
 
-  /** Completes with false if another customer owns the seat. It is safe to repeat. */
-  CompletionStage<Boolean> buy(String customer, String show, int seat) {
+  /** Buys the seat and gives the ticket to the customer. It is safe to repeat after a failure. */
+  CompletionStage<Show.BuyResult> buy(String customer, String show, int seat) {
     String ticket = show + "/" + seat;
     return shows
         .refFor(show)
         .ask(new Show.Buy(seat, customer))
         .thenCompose(
-            owns ->
-                owns
-                    ? ask(customer, replyTo -> new Customer.Add(ticket, replyTo))
-                        .thenApply(tickets -> true)
-                    : CompletableFuture.completedFuture(false));
+            result -> {
+              if (result == Show.BuyResult.SEAT_TAKEN) {
+                return CompletableFuture.completedFuture(result);
+              }
+              return ask(customer, replyTo -> new Customer.Add(ticket, replyTo))
+                  .thenApply(tickets -> result);
+            });
   }
 
   CompletionStage<List<String>> tickets(String customer) {
@@ -51,7 +53,7 @@ final class BoxOffice {
   private CompletionStage<Customer.Tickets> ask(
       String customer, Function<ActorRef<Customer.Tickets>, Customer.Command> command) {
     return Patterns.retry(
-        () -> sharding.entityRefFor(Customer.TYPE, customer).ask(command, ATTEMPT),
+        () -> sharding.entityRefFor(Customer.TYPE, customer).ask(command, ASK_TIMEOUT),
         RETRIES,
         system.executionContext());
   }

@@ -9,7 +9,12 @@ import org.pcollections.PMap;
 
 /** The seats of one show. A seat is sold once. */
 final class Show {
-  record Buy(int seat, String customer) implements Command<Seats, Boolean> {}
+  enum BuyResult {
+    CONFIRMED,
+    SEAT_TAKEN
+  }
+
+  record Buy(int seat, String customer) implements Command<Seats, BuyResult> {}
 
   record Sold(int seat, String customer) {}
 
@@ -20,14 +25,17 @@ final class Show {
           .onCommand(Buy.class, Show::buy)
           .onEvent(Sold.class, Show::sold);
 
-  /** Replies whether the customer owns the seat now. */
-  private static Effect<Sold, Seats, Boolean> buy(
-      Seats seats, Buy buy, Effects<Sold, Seats> effect) {
-    String owner = seats.owners().get(buy.seat());
+  /** Confirms the seat again to its owner, so that a customer can safely repeat a request. */
+  private static Effect<Sold, Seats, BuyResult> buy(
+      Seats seats, Buy command, Effects<Sold, Seats> effects) {
+    String owner = seats.owners().get(command.seat());
     if (owner != null) {
-      return effect.reply(owner.equals(buy.customer()));
+      return effects.reply(
+          owner.equals(command.customer()) ? BuyResult.CONFIRMED : BuyResult.SEAT_TAKEN);
     }
-    return effect.persist(new Sold(buy.seat(), buy.customer())).thenReply(after -> true);
+    return effects
+        .persist(new Sold(command.seat(), command.customer()))
+        .thenReply(updatedSeats -> BuyResult.CONFIRMED);
   }
 
   private static Seats sold(Seats seats, Sold sold) {

@@ -18,14 +18,14 @@ import java.util.concurrent.Executors;
 public final class TicketService {
   public static void main(String[] args) throws IOException {
     Config config = ConfigFactory.load();
-    Tidemark.checkSettings(config); // A wrong setting ends the process here.
+    Tidemark.checkSettings(config); // Throws if a setting is invalid.
     InetSocketAddress address = new InetSocketAddress("127.0.0.1", config.getInt("tickets.port"));
     HttpServer http = HttpServer.create(address, 0);
 
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "tickets", config);
     Tidemark node = Tidemark.get(system);
     node.joinCluster(system::terminate);
-    node.whenFailed().thenRun(system::terminate); // The directory belongs to another cluster.
+    node.whenFailed().thenRun(system::terminate); // For example, with another cluster's data.
     BoxOffice office = new BoxOffice(system);
 
     http.createContext("/", request -> handle(office, request));
@@ -40,8 +40,11 @@ public final class TicketService {
     try {
       if (call.matches("PUT /\\w+/\\w+/\\d{1,4}")) {
         int seat = Integer.parseInt(parts[3]);
-        boolean owns = office.buy(parts[1], parts[2], seat).toCompletableFuture().join();
-        respond(request, owns ? 200 : 409, owns ? "yours" : "taken");
+        Show.BuyResult result = office.buy(parts[1], parts[2], seat).toCompletableFuture().join();
+        switch (result) {
+          case CONFIRMED -> respond(request, 200, "yours");
+          case SEAT_TAKEN -> respond(request, 409, "taken");
+        }
       } else if (call.matches("GET /\\w+")) {
         respond(request, 200, office.tickets(parts[1]).toCompletableFuture().join().toString());
       } else {

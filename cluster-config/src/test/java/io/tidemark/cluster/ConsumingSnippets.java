@@ -110,7 +110,12 @@ final class ConsumingSnippets {
     var skipping = settings.withBadRecords(ConsumerSettings.BadRecords.SKIP);
     Consumer.plainSource(skipping, Subscriptions.assignmentFromEarliest(partitions))
         .filter(record -> record.key() != null)
-        .runForeach(record -> counts.merge(record.key(), 1L, Long::sum), system);
+        .runForeach(record -> counts.merge(record.key(), 1L, Long::sum), system)
+        .exceptionally(
+            failure -> {
+              system.log().error("The order counts are no longer updated", failure);
+              return Done.getInstance();
+            });
     return counts;
   }
 

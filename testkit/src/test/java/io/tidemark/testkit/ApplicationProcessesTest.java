@@ -45,7 +45,7 @@ class ApplicationProcessesTest {
     NODES.restart(leader);
     NODES.awaitReady(leader);
     assertEquals(before + 2, add(leader));
-    assertEquals(1, NODES.log(leader).lines().filter(it -> it.startsWith("Counted")).count());
+    assertEquals(1, NODES.log(leader).lines().filter(line -> line.startsWith("Counted")).count());
   }
 
   private static long add(int node) throws IOException {

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.Done;
 import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
 import io.tidemark.client.CompactionResult;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
@@ -35,6 +36,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -59,11 +61,11 @@ class CompactionExamplesTest {
 
   private final TidemarkClient tidemark = TIDEMARK.client();
   private final ActorSystem<Void> system = TIDEMARK.system();
-  private final ProducerSettings<String, String> writing =
+  private final ProducerSettings<String, String> producerSettings =
       ProducerSettings.create(tidemark, Serializer.string(), Serializer.string());
   private final ConsumerSettings<String, String> reading =
       ConsumerSettings.create(tidemark, Deserializer.string(), Deserializer.string());
-  private final Producer<String, String> producer = Producer.create(writing);
+  private final Producer<String, String> producer = Producer.create(producerSettings);
   private final Map<String, String> shown = new ConcurrentHashMap<>();
 
   private void put(String topic, String key, String value) {
@@ -100,13 +102,19 @@ class CompactionExamplesTest {
 
   @Test
   void a_table_has_the_last_value_of_each_key_and_a_pass_frees_the_others() {
-    tidemark.createTopic("prices", 3, 3, Map.of("cleanup-policy", "compact"));
+    CompletionStage<UUID> created =
+        tidemark.createTopic("prices", 3, 3, Map.of("cleanup-policy", "compact"));
 
-    producer.send(new ProducerRecord<>("prices", "tea", "2.50"));
-    producer.send(new ProducerRecord<>("prices", "tea", "2.80")); // replaces 2.50
-    producer.send(new ProducerRecord<>("prices", "cocoa", "3.10"));
-    producer.send(new ProducerRecord<>("prices", "cocoa", null)); // a tombstone: deletes the key
-    await(producer.flush());
+    List<ProducerRecord<String, String>> updates =
+        List.of(
+            new ProducerRecord<>("prices", "tea", "2.50"),
+            new ProducerRecord<>("prices", "tea", "2.80"), // replaces 2.50
+            new ProducerRecord<>("prices", "cocoa", "3.10"),
+            new ProducerRecord<>("prices", "cocoa", null)); // a tombstone: deletes the key
+    CompletionStage<Done> written =
+        created.thenCompose(
+            topicId -> Source.from(updates).runWith(Producer.plainSink(producerSettings), system));
+    await(written);
 
     Table<String, String> prices =
         Table.of(
@@ -171,7 +179,7 @@ class CompactionExamplesTest {
   void a_record_without_a_key_is_rejected(Compression compression) {
     String topic = "keys-" + compression;
     TIDEMARK.createTopic(topic, 1, COMPACT);
-    var compressing = Producer.create(writing.withCompression(compression));
+    var compressing = Producer.create(producerSettings.withCompression(compression));
     var failure =
         assertInstanceOf(
             ProducerException.class, failureOf(compressing.send(new ProducerRecord<>(topic, "1"))));
@@ -185,7 +193,7 @@ class CompactionExamplesTest {
   void a_table_shows_only_committed_transactions() {
     TIDEMARK.createTopic("balances", 1, COMPACT);
     put("balances", "alice", "100");
-    var bank = Producer.create(writing.withTransactionalId("bank"));
+    var bank = Producer.create(producerSettings.withTransactionalId("bank"));
     CompletableFuture<Void> body = new CompletableFuture<>();
     CompletableFuture<Object> written = new CompletableFuture<>();
     var aborted =
@@ -220,7 +228,7 @@ class CompactionExamplesTest {
 
       await(tidemark.admin().deleteTopic("stock"));
       TIDEMARK.createTopic("stock", 1, COMPACT);
-      await(Producer.create(writing).send(new ProducerRecord<>("stock", 0, "pots", "3")));
+      await(Producer.create(producerSettings).send(new ProducerRecord<>("stock", 0, "pots", "3")));
       Awaitility.await()
           .atMost(Duration.ofMinutes(1))
           .until(() -> contentOf(table).equals(Map.of("pots", "3")));

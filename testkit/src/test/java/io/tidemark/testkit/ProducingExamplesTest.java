@@ -55,12 +55,12 @@ class ProducingExamplesTest {
     system = TIDEMARK.system();
     TidemarkClient tidemark = TIDEMARK.client();
     // docs: settings
-    ProducerSettings<String, Order> ofOrders =
+    ProducerSettings<String, Order> settings =
         ProducerSettings.create(tidemark, Serializer.string(), Serializer.json(Order.class))
             .withCompression(Compression.ZSTD)
             .withLinger(Duration.ofMillis(20));
     // docs: end
-    settings = ofOrders;
+    ProducingExamplesTest.settings = settings;
   }
 
   @Test
@@ -87,7 +87,7 @@ class ProducingExamplesTest {
                         new ProducerRecord<>("orders", ticket.order().customer(), ticket.order()),
                         ticket))
             .via(Producer.flow(settings))
-            .map(result -> result.passThrough().waiter() + " knows of " + result.metadata())
+            .map(result -> result.passThrough().waiter() + ": stored as " + result.metadata())
             .runWith(Sink.seq(), system);
     // docs: end
     assertEquals(2, InProcessNodes.await(results).size());
@@ -124,12 +124,19 @@ class ProducingExamplesTest {
             .handle(
                 (RecordMetadata written, Throwable failure) -> {
                   if (failure == null) {
-                    return "taken as number " + written.offset();
+                    return "Accepted at offset " + written.offset();
                   }
-                  return failure instanceof BufferExhaustedException ? "too busy" : "try again";
+                  system.log().warn("The order was not acknowledged", failure);
+                  if (failure instanceof BufferExhaustedException) {
+                    return "Too busy, please try again later";
+                  }
+                  if (failure instanceof ProducerException error && error.mayBeWritten()) {
+                    return "Outcome unknown, please check before ordering again";
+                  }
+                  return "The order was not stored";
                 });
     // docs: end
-    assertEquals("taken as number", InProcessNodes.await(answer).substring(0, 15));
+    assertEquals("Accepted at offset", InProcessNodes.await(answer).substring(0, 18));
     // docs: close
     CompletionStage<Done> closed = producer.close();
     // docs: end
@@ -159,14 +166,14 @@ class ProducingExamplesTest {
   void a_serializer_and_a_header() throws Exception {
     UUID id = UUID.randomUUID();
     // docs: serializer
-    Serializer<UUID> ids =
+    Serializer<UUID> uuidSerializer =
         (topic, data) ->
             ByteBuffer.allocate(16)
                 .putLong(data.getMostSignificantBits())
                 .putLong(data.getLeastSignificantBits())
                 .flip();
     // docs: end
-    ByteBuffer bytes = ids.serialize("orders", id);
+    ByteBuffer bytes = uuidSerializer.serialize("orders", id);
     assertEquals(id, new UUID(bytes.getLong(), bytes.getLong()));
     // docs: header
     ProducerRecord<String, String> record =

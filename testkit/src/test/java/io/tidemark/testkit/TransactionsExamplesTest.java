@@ -73,10 +73,19 @@ class TransactionsExamplesTest {
 
     CompletionStage<TransactionResult> result =
         bank.transact(
-            tx -> {
-              tx.send(new ProducerRecord<>("accounts", "alice", "-100"));
-              tx.send(new ProducerRecord<>("accounts", "bob", "+100"));
+            transaction -> {
+              transaction.send(new ProducerRecord<>("accounts", "alice", "-100"));
+              transaction.send(new ProducerRecord<>("accounts", "bob", "+100"));
             });
+
+    result.thenAccept(
+        outcome -> {
+          if (outcome instanceof TransactionResult.Aborted aborted) {
+            system.log().warn("No money was transferred", aborted.reason());
+          } else if (outcome instanceof TransactionResult.Unknown unknown) {
+            system.log().error("Check the accounts before retrying", unknown.reason());
+          }
+        });
 
     RuntimeException overdrawn = new IllegalStateException("overdrawn");
     var refused =
