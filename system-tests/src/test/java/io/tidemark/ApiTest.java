@@ -88,7 +88,7 @@ class ApiTest {
   void exceptions_of_the_api_share_one_base_and_their_names_end_in_exception() {
     List<Class<?>> exceptions = api.stream().filter(Throwable.class::isAssignableFrom).toList();
 
-    assertTrue(exceptions.size() > 1);
+    assertThat(exceptions.size()).isGreaterThan(1);
     assertEquals(
         List.of(),
         exceptions.stream()

@@ -3,8 +3,8 @@ package io.tidemark;
 import static java.util.function.Predicate.not;
 import static java.util.stream.Collectors.toCollection;
 import static java.util.stream.Collectors.toSet;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -241,7 +241,7 @@ class DispatchTest {
             .map(JavaClass::reflect)
             .filter(Class::isSealed)
             .collect(toSet());
-    assertTrue(sealed.size() > 20, () -> "found only " + sealed);
+    assertThat(sealed.size()).as(() -> "found only " + sealed).isGreaterThan(20);
 
     Set<String> ignored =
         sealed.stream()

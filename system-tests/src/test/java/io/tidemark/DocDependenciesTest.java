@@ -1,8 +1,8 @@
 package io.tidemark;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,7 +37,7 @@ class DocDependenciesTest {
       }
     }
 
-    assertTrue(blocks > 5, "only " + blocks + " blocks");
+    assertThat(blocks).as("only " + blocks + " blocks").isGreaterThan(5);
     assertEquals(
         List.of(), unbuilt, "add these to one POM in examples or system-tests/applications");
   }

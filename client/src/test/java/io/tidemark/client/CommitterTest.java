@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -99,8 +100,8 @@ class CommitterTest {
 
     handle.ended().complete(Done.getInstance());
 
-    assertTrue(
-        get(commit.handle((done, failure) -> failure.toString())).contains("has already ended"));
+    assertThat(get(commit.handle((done, failure) -> failure.toString())))
+        .contains("has already ended");
   }
 
   @Test

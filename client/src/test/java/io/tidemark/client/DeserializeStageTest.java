@@ -1,7 +1,7 @@
 package io.tidemark.client;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.stream.javadsl.Sink;
@@ -97,7 +97,7 @@ class DeserializeStageTest {
           next = get(emitted.pull())) {
         last = next.get();
       }
-      assertTrue(last < 999, "all of them were emitted");
+      assertThat(last).as("all of them were emitted").isLessThan(999);
       assertEquals(new CommittedOffset(ID, last + 1, EPOCH), feed.end());
     } finally {
       kit.shutdownTestKit();

@@ -1,6 +1,6 @@
 package io.tidemark.client;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.client.internal.producer.ProducerModel;
 import java.util.Random;
@@ -39,6 +39,8 @@ class ProducerModelTest {
     }
     String done = "acknowledged %s, failed %s, refused %s".formatted(acknowledged, failed, refused);
     System.out.println(done);
-    assertTrue(acknowledged > ROUNDS && failed > ROUNDS && refused > 0, done);
+    assertThat(acknowledged).as(done).isGreaterThan(ROUNDS);
+    assertThat(failed).as(done).isGreaterThan(ROUNDS);
+    assertThat(refused).as(done).isGreaterThan(0);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -227,7 +228,7 @@ class ProducerTest {
     for (int i = 0; i < records; i++) {
       producer.send(record("y".repeat(800)), again);
     }
-    await(() -> assertTrue(refused.get() > 20_000, "refused " + refused));
+    await(() -> assertThat(refused.get()).as("refused " + refused).isGreaterThan(20_000));
     broker.release();
 
     assertEquals(0, get(first).offset());
@@ -275,7 +276,7 @@ class ProducerTest {
         Source.from(List.of("tea", "cake"))
             .map(ProducerTest::record)
             .runWith(Producer.plainSink(settings), kit.system());
-    await(() -> assertTrue(broker.unanswered() > 0));
+    await(() -> assertThat(broker.unanswered()).isGreaterThan(0));
     assertFalse(done.toCompletableFuture().isDone());
 
     broker.release();
@@ -291,13 +292,15 @@ class ProducerTest {
         Source.from(large(20))
             .map(ProducerTest::record)
             .runWith(Producer.plainSink(small()), kit.system());
-    await(() -> assertTrue(broker.unanswered() > 0));
+    await(() -> assertThat(broker.unanswered()).isGreaterThan(0));
 
     broker.release();
 
     get(done);
     assertEquals(large(20), broker.values());
-    assertTrue(broker.mostUnanswered() <= 2, "unanswered: " + broker.mostUnanswered());
+    assertThat(broker.mostUnanswered())
+        .as("unanswered: " + broker.mostUnanswered())
+        .isLessThanOrEqualTo(2);
   }
 
   @Test
@@ -443,7 +446,7 @@ class ProducerTest {
       boolean failed = get(result.handle((written, failure) -> failure != null));
       acknowledged += failed ? 0 : 1;
     }
-    assertTrue(acknowledged > 1_000, "acknowledged: " + acknowledged);
+    assertThat(acknowledged).as("acknowledged: " + acknowledged).isGreaterThan(1_000);
     assertEquals(acknowledged, broker.values().size());
   }
 

@@ -1,9 +1,9 @@
 package io.tidemark.client;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.ManualTime;
@@ -72,6 +72,6 @@ class SpawnerTest {
     spawn().thenRun(() -> thread.complete(Thread.currentThread().getName()));
     pause.release();
 
-    assertTrue(thread.get(30, TimeUnit.SECONDS).contains(ApplicationDispatcher.ID));
+    assertThat(thread.get(30, TimeUnit.SECONDS)).contains(ApplicationDispatcher.ID);
   }
 }

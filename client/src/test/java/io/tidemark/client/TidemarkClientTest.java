@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import static io.tidemark.client.ScriptedBroker.TOPIC;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -233,7 +234,9 @@ class TidemarkClientTest {
     reads.forEach(read -> failureOf(ReadException.class, read));
 
     long allowed = 1 + (System.nanoTime() - began) / SharedTopicLookups.SHARED_NANOS;
-    assertTrue(asks.get() <= allowed, asks + " look-ups, allowed: " + allowed);
+    assertThat((long) asks.get())
+        .as(asks + " look-ups, allowed: " + allowed)
+        .isLessThanOrEqualTo(allowed);
     readers.forEach(kit::stop);
   }
 

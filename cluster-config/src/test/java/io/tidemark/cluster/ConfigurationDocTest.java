@@ -1,8 +1,8 @@
 package io.tidemark.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -62,7 +62,10 @@ class ConfigurationDocTest {
     String page = Files.readString(PAGE);
     int from = page.indexOf(fromHeading);
     int to = toHeading == null ? page.length() : page.indexOf(toHeading);
-    assertTrue(0 <= from && from < to, () -> fromHeading + " or " + toHeading + " is missing");
+    assertThat(from)
+        .as(() -> fromHeading + " or " + toHeading + " is missing")
+        .isGreaterThanOrEqualTo(0)
+        .isLessThan(to);
     Map<String, String> found = new TreeMap<>();
     for (String line : page.substring(from, to).split("\n")) {
       Matcher row = ROW.matcher(line);

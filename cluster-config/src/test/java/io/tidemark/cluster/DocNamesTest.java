@@ -2,8 +2,8 @@ package io.tidemark.cluster;
 
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toMap;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,7 +44,7 @@ class DocNamesTest {
       }
     }
 
-    assertTrue(names.size() > least, "only " + names.size() + " names");
+    assertThat(names.size()).as("only " + names.size() + " names").isGreaterThan(least);
     assertEquals(List.of(), missing);
   }
 

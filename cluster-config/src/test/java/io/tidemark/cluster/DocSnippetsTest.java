@@ -1,6 +1,7 @@
 package io.tidemark.cluster;
 
 import static java.util.stream.Collectors.toMap;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -48,9 +49,9 @@ class DocSnippetsTest {
 
     assertTrue(!blocks.isEmpty(), page + " shows no Java");
     for (String block : blocks) {
-      assertTrue(
-          code.indexOf(withoutIndentation(block)) >= 0,
-          () -> sources + " does not hold:\n" + block);
+      assertThat(code.indexOf(withoutIndentation(block)))
+          .as(() -> sources + " does not hold:\n" + block)
+          .isGreaterThanOrEqualTo(0);
     }
   }
 

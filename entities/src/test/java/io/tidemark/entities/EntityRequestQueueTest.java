@@ -1,5 +1,6 @@
 package io.tidemark.entities;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -88,7 +89,7 @@ class EntityRequestQueueTest {
     run(6_000, factor, () -> call("e" + made % entities, timeoutMs));
     pass(1_500);
 
-    assertTrue(inTime >= 6_000, inTime + " answers");
+    assertThat(inTime).as(inTime + " answers").isGreaterThanOrEqualTo(6_000);
     assertEquals(made, inTime + refusals.size());
     assertEquals(Set.of("e OVERLOADED"), Set.copyOf(refusals));
   }
@@ -102,7 +103,7 @@ class EntityRequestQueueTest {
 
     run(4_000, 1, () -> call("e" + made, 2_000));
 
-    assertTrue(inTime >= 160, inTime + " of 200 answers were in time");
+    assertThat(inTime).as(inTime + " of 200 answers were in time").isGreaterThanOrEqualTo(160);
   }
 
   @Test
@@ -112,7 +113,7 @@ class EntityRequestQueueTest {
     inTime = 0;
     run(10_000, 2, () -> call("e" + made, 2_000));
 
-    assertTrue(inTime >= 8_500, inTime + " of 10000 answers were in time");
+    assertThat(inTime).as(inTime + " of 10000 answers were in time").isGreaterThanOrEqualTo(8_500);
   }
 
   @Test

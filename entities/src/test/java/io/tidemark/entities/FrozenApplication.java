@@ -5,6 +5,7 @@ import static io.tidemark.common.IsolationLevel.READ_UNCOMMITTED;
 import static io.tidemark.entities.SharedNode.awaitMessages;
 import static io.tidemark.entities.SharedNode.result;
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -239,7 +240,7 @@ final class FrozenApplication {
 
     assertEquals(List.of("kept"), all(values.keys("")));
     assertEquals(VALUES, result(values.get("kept")).orElseThrow().value());
-    assertTrue(acquire() > result(tokens.get("lock")).orElseThrow().value());
+    assertThat(acquire()).isGreaterThan(result(tokens.get("lock")).orElseThrow().value());
   }
 
   private void writeEntities() {

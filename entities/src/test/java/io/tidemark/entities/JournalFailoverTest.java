@@ -1,6 +1,7 @@
 package io.tidemark.entities;
 
 import static io.tidemark.entities.SharedNode.result;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -145,7 +146,7 @@ class JournalFailoverTest {
     SlowReader.Result result = SlowReader.recover(node, "j12");
 
     assertEquals(HISTORY, result.events());
-    assertTrue(result.longestQueue() < 15_000, result::toString);
+    assertThat(result.longestQueue()).as(result::toString).isLessThan(15_000);
   }
 
   private static void moveFirstPartition(List<Integer> to) {

@@ -5,6 +5,7 @@ import static io.tidemark.entities.SharedNode.assertSays;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -212,7 +213,7 @@ class JournalPluginTest {
               return storedBytes() < 700_000;
             });
 
-    assertTrue(storedBytes() > 600_000);
+    assertThat(storedBytes()).isGreaterThan(600_000);
     assertEquals(40, result(states("tenant").getObject("cart")).revision());
   }
 

@@ -5,6 +5,7 @@ import static io.tidemark.entities.SharedNode.assertSays;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -287,7 +288,7 @@ class JournalQueriesTest {
           offset.with(i, new LogPosition(-7, 1L << 40, Integer.MAX_VALUE), i < 3 ? 1_000_000 : 50);
     }
 
-    assertTrue(Base64.getEncoder().encode(offset.toBytes()).length <= 255);
+    assertThat(Base64.getEncoder().encode(offset.toBytes()).length).isLessThanOrEqualTo(255);
     assertEquals(offset.starts(), JournalOffset.of(ByteBuffer.wrap(offset.toBytes())).starts());
   }
 

@@ -1,6 +1,7 @@
 package io.tidemark.entities;
 
 import static io.tidemark.entities.SharedNode.result;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -85,7 +86,7 @@ class JournalRestartTest {
           "%s entities: %s bytes of index, restart in %s ms%n",
           ENTITIES, bytes, (System.nanoTime() - killedAt) / 1_000_000);
       assertTrue(large.equals(loaded.orElseThrow().state()));
-      assertTrue(bytes <= (512L << 20) * ENTITIES / 10_000_000);
+      assertThat(bytes).isLessThanOrEqualTo((512L << 20) * ENTITIES / 10_000_000);
     }
   }
 }

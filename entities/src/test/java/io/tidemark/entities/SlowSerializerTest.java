@@ -4,8 +4,8 @@ import static io.tidemark.entities.Counters.SETTINGS;
 import static io.tidemark.entities.Counters.askAll;
 import static io.tidemark.entities.Counters.await;
 import static io.tidemark.entities.Counters.failoversOf;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -62,7 +62,7 @@ class SlowSerializerTest {
           await(EntityLeaseGate.of(node.classicSystem())::isOpen);
         }
         // Two links to one node may share an inbound lane.
-        assertTrue(SERIALIZERS.getQueueLength() >= LINKS + nodes.size());
+        assertThat(SERIALIZERS.getQueueLength()).isGreaterThanOrEqualTo(LINKS + nodes.size());
       } finally {
         SERIALIZERS.release(2 * LINKS);
       }

@@ -1,6 +1,7 @@
 package io.tidemark.management;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -180,7 +181,7 @@ class DashboardApiTest {
     assertEquals(2, weekly.get("partitions").asInt());
     assertEquals(Duration.ofDays(7).toMillis(), weekly.at("/settings/retentionMs").asLong());
     assertEquals("{\"retention-time\":\"7 d\"}", weekly.at("/settings/own").toString());
-    assertTrue(ada.get("topic?id=orders").get("bytes").asInt() > 200 * "tea".length());
+    assertThat(ada.get("topic?id=orders").get("bytes").asInt()).isGreaterThan(200 * "tea".length());
     assertTrue(ada.get("topics").findValuesAsText("name").contains("__consumer_offsets"));
     assertFalse(ada.get("topics?fold=true").findValuesAsText("internal").contains("true"));
     ada.await(
@@ -298,7 +299,7 @@ class DashboardApiTest {
     assertEquals(400, ada.send("GET", "records?topic=orders&partition=1").statusCode());
     assertEquals(400, ada.send("DELETE", ORDERS).statusCode());
     assertEquals(404, ada.send("POST", "voters?node=1").statusCode());
-    assertTrue(ada.send("DELETE", "nodes?node=1").body().contains("is a voter"));
+    assertThat(ada.send("DELETE", "nodes?node=1").body()).contains("is a voter");
   }
 
   @Test
@@ -315,12 +316,10 @@ class DashboardApiTest {
     AkkaManagement.get(node.system().classicSystem()).start().toCompletableFuture().join();
 
     assertEquals(200, new DashboardClient(PORT).send("GET", "status").statusCode());
-    assertFalse(new DashboardClient(PORT).get("rights?group=billing").toString().contains("true"));
-    assertTrue(
-        new DashboardClient(PORT)
-            .send("DELETE", ORDERS + "&before=1")
-            .body()
-            .contains("read-only"));
+    assertThat(new DashboardClient(PORT).get("rights?group=billing").toString())
+        .doesNotContain("true");
+    assertThat(new DashboardClient(PORT).send("DELETE", ORDERS + "&before=1").body())
+        .contains("read-only");
     try (Socket socket = new Socket("127.0.0.1", PORT)) {
       socket
           .getOutputStream()
@@ -339,8 +338,8 @@ class DashboardApiTest {
         .add(new FailoverHistory.Entry(Instant.now(), 3, "n3:1", false, 1, Duration.ofMillis(750)));
 
     ada.await("status", it -> it.at("/failovers/0/downtimeMs").asInt() == 750);
-    assertTrue(registry.scrape().contains("tidemark_entities_failovers_seconds_sum 0.75"));
-    assertTrue(registry.scrape().contains("tidemark_entities_last_failover_broker 3"));
+    assertThat(registry.scrape()).contains("tidemark_entities_failovers_seconds_sum 0.75");
+    assertThat(registry.scrape()).contains("tidemark_entities_last_failover_broker 3");
   }
 
   @Test

@@ -1,6 +1,6 @@
 package io.tidemark.management;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.stream.javadsl.Source;
 import io.tidemark.client.TopicPartition;
@@ -70,7 +70,7 @@ class LargeClusterTest {
       for (long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
           System.nanoTime() < until; ) {
         long start = System.nanoTime();
-        assertTrue(visitor.get(path).toString().length() < 30_000, path);
+        assertThat(visitor.get(path).toString().length()).as(path).isLessThan(30_000);
         slowest = Math.max(slowest, System.nanoTime() - start);
       }
       System.out.printf("The slowest answer of %s took %s ms%n", path, slowest / 1_000_000);

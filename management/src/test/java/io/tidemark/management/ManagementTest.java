@@ -1,7 +1,7 @@
 package io.tidemark.management;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.javadsl.Adapter;
 import akka.management.javadsl.AkkaManagement;
@@ -121,12 +121,16 @@ class ManagementTest {
     assertEquals(3, healthy.get("tidemark_ready"));
     assertEquals(18, healthy.get("tidemark_replicas"));
     await(it -> it.get("tidemark_partitions_under_replicated") == 0);
-    assertTrue(healthy.get("tidemark_requests_seconds_count{request=\"Produce\"}") > 0);
-    assertTrue(healthy.get("tidemark_request_records_bytes_total{request=\"Produce\"}") > 0);
+    assertThat(healthy.get("tidemark_requests_seconds_count{request=\"Produce\"}"))
+        .isNotNaN()
+        .isGreaterThan(0);
+    assertThat(healthy.get("tidemark_request_records_bytes_total{request=\"Produce\"}"))
+        .isNotNaN()
+        .isGreaterThan(0);
     assertEquals(
         healthy.get("tidemark_requests_seconds_count{request=\"Produce\"}"),
         healthy.get("tidemark_request_duration_total{le=\"+Inf\",request=\"Produce\"}"));
-    assertTrue(healthy.get("tidemark_disk_free_bytes") > 0);
+    assertThat(healthy.get("tidemark_disk_free_bytes")).isNotNaN().isGreaterThan(0);
 
     int killed = Tidemark.get(TIDEMARK.node(1)).isController() ? 2 : 1;
     registries.remove(killed - 1);
@@ -135,8 +139,11 @@ class ManagementTest {
     Map<String, Double> degraded = await(it -> it.get("tidemark_partitions_under_replicated") == 6);
     assertEquals(1, degraded.get("tidemark_brokers_fenced"));
     assertEquals(0, degraded.get("tidemark_partitions_offline"));
-    assertTrue(degraded.get("tidemark_isr_shrinks_total") >= 6, degraded::toString);
-    assertTrue(degraded.get("tidemark_leader_elections_total") > 0);
+    assertThat(degraded.get("tidemark_isr_shrinks_total"))
+        .as(degraded::toString)
+        .isNotNaN()
+        .isGreaterThanOrEqualTo(6);
+    assertThat(degraded.get("tidemark_leader_elections_total")).isNotNaN().isGreaterThan(0);
     assertEquals(0, degraded.get("tidemark_leader_elections_unclean_total"));
     TIDEMARK.restart(killed);
     await(it -> it.get("tidemark_partitions_under_replicated") == 0);
@@ -182,7 +189,7 @@ class ManagementTest {
         unknown.add(names.group());
       }
     }
-    assertTrue(unknown.size() > 20, unknown::toString);
+    assertThat(unknown.size()).as(unknown::toString).isGreaterThan(20);
     series.forEach(each -> unknown.remove(each.replaceFirst("\\{.*", "")));
     return unknown;
   }

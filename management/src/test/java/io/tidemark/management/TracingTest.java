@@ -1,9 +1,9 @@
 package io.tidemark.management;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.stream.javadsl.Sink;
 import io.opentelemetry.api.OpenTelemetry;
@@ -81,11 +81,8 @@ class TracingTest {
           List.of(process.getName(), process.getKind(), process.getParentSpanId()));
       assertEquals(process.getSpanContext(), current.getSpanContext());
       assertEquals("traceparent", record.headers().get(0).key());
-      assertTrue(
-          UTF_8
-              .decode(record.headers().get(0).value())
-              .toString()
-              .startsWith("00-" + send.getTraceId() + "-" + send.getSpanId()));
+      assertThat(UTF_8.decode(record.headers().get(0).value()).toString())
+          .startsWith("00-" + send.getTraceId() + "-" + send.getSpanId());
     }
   }
 

@@ -1,8 +1,8 @@
 package io.tidemark.projection;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.StartPosition;
 import io.tidemark.client.TopicPartition;
@@ -47,8 +47,8 @@ class StoredPositionTest {
     IllegalArgumentException failure =
         assertThrows(IllegalArgumentException.class, () -> StoredPosition.parse(PARTITION, stored));
 
-    assertTrue(failure.getMessage().contains("orders-0 is \"" + stored + "\""));
-    assertTrue(failure.getMessage().contains("like 41@3"));
+    assertThat(failure.getMessage()).contains("orders-0 is \"" + stored + "\"");
+    assertThat(failure.getMessage()).contains("like 41@3");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.tidemark.projection;
 
 import static io.tidemark.projection.Database.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -245,7 +246,7 @@ class TidemarkSourceProviderTest {
             .withGroup(7, Duration.ofMillis(50)));
 
     assertEquals(numbers(0, 50), awaitHandled("grouped", 50));
-    assertTrue(failures.get() < 0);
+    assertThat(failures.get()).isLessThan(0);
   }
 
   @Test
@@ -278,7 +279,7 @@ class TidemarkSourceProviderTest {
 
     ConsumerRecord<String, String> firstOfTheNext = readBehind("replaced", 2, epoch);
     assertEquals("3", firstOfTheNext.value());
-    assertTrue(firstOfTheNext.leaderEpoch() > epoch);
+    assertThat(firstOfTheNext.leaderEpoch()).isGreaterThan(epoch);
     assertEquals("5", readBehind("replaced", 4, firstOfTheNext.leaderEpoch()).value());
     assertEquals("5", readBehind("replaced", 4, -1).value());
     assertEquals(3, failure(LogTruncationException.class, "replaced", 4, epoch).divergesAt());

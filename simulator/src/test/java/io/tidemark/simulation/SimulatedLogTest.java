@@ -1,7 +1,7 @@
 package io.tidemark.simulation;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
 import io.tidemark.internal.log.LogEvent;
@@ -35,7 +35,7 @@ class SimulatedLogTest {
         takenBack++;
       }
     }
-    assertTrue(takenBack > 0);
+    assertThat(takenBack).isGreaterThan(0);
   }
 
   private static BatchesAppended batch(int epoch) {

@@ -1,8 +1,8 @@
 package io.tidemark.backups;
 
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.Producer;
@@ -121,7 +121,7 @@ class TieredTopicTest {
       }
     }
     await(producer.close());
-    assertTrue(fullest(cluster) < DISK);
+    assertThat(fullest(cluster)).isLessThan(DISK);
   }
 
   private static long fullest(ForkedCluster cluster) {

@@ -1,8 +1,8 @@
 package io.tidemark.fuzz;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.ActorSystem;
 import ch.qos.logback.classic.Level;
@@ -121,7 +121,7 @@ class RandomAdministrationTest {
           "%s native and %s Kafka answers; the heap grew by %s MiB%n",
           nativeAnswers, kafkaAnswers, grown >> 20);
       assertEquals(Set.of(), failures);
-      assertTrue(grown <= nodes.size() * SHARE, grown + " bytes");
+      assertThat(grown).as(grown + " bytes").isLessThanOrEqualTo(nodes.size() * SHARE);
       nodes.forEach(it -> assertFalse(FatalFailureMonitor.get(it).isEnding()));
       kit.client().admin().describeQuorum().toCompletableFuture().join();
     } finally {

@@ -1,7 +1,7 @@
 package io.tidemark.fuzz;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.CoordinatorKinds;
@@ -176,7 +176,7 @@ class RandomDecisionsTest {
 
   private void assertManySucceeded() {
     long done = answers.stream().filter(it -> it.error() == ErrorCode.NONE).count();
-    assertTrue(done > REQUESTS / 10, done + " requests have succeeded");
+    assertThat(done).as(done + " requests have succeeded").isGreaterThan(REQUESTS / 10);
   }
 
   @Test

@@ -2,7 +2,7 @@ package io.tidemark.fuzz;
 
 import static io.tidemark.fuzz.Mutation.KNOWN;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicPartition;
@@ -218,7 +218,9 @@ class RequestCostTest {
     hostileCbor().forEach((name, bytes) -> clients.send(name, bytes, ENTRIES));
     runCases(clients);
     long onReplicationThread = Cost.of("tidemark-data").bytes() - before;
-    assertTrue(onReplicationThread < 1 << 20, onReplicationThread + " bytes on tidemark-data");
+    assertThat(onReplicationThread)
+        .as(onReplicationThread + " bytes on tidemark-data")
+        .isLessThan(1 << 20);
   }
 
   private void mutateAll(Class<?> message, Class<?> request) {

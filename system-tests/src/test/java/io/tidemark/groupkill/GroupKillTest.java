@@ -1,6 +1,7 @@
 package io.tidemark.groupkill;
 
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -209,8 +210,10 @@ class GroupKillTest {
         "a member that stood still was %,d records (%,d bytes) behind; heap in use %,d soon, %,d"
             + " late, %,d bytes afterwards",
         behind, behind * bytes, heapEarly, heapLate, heapAfter);
-    assertTrue(heapLate - heapEarly < NOISE_BYTES, heapEarly + " grew to " + heapLate);
-    assertTrue(heapLate - heapAfter < held + NOISE_BYTES, heapLate + " against " + heapAfter);
+    assertThat(heapLate - heapEarly).as(heapEarly + " grew to " + heapLate).isLessThan(NOISE_BYTES);
+    assertThat(heapLate - heapAfter)
+        .as(heapLate + " against " + heapAfter)
+        .isLessThan(held + NOISE_BYTES);
   }
 
   private void check() throws Exception {
@@ -231,7 +234,7 @@ class GroupKillTest {
         ledger.count(Kind.COMMITTED));
     assertEquals(List.of(), ledger.faults());
     assertEquals(List.of(), check.violations());
-    assertTrue(ledger.count(Kind.LOST) > 0, "no member was taken for dead");
+    assertThat(ledger.count(Kind.LOST)).as("no member was taken for dead").isGreaterThan(0);
     assertEquals(ledger.ends(), committed, "where the group is in the end");
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.interop;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -275,7 +276,9 @@ class ClientsTest {
       long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - killedAt);
       System.out.printf(
           "All records read %s ms after the kill; the session has %s ms%n", tookMs, SESSION_MS);
-      assertTrue(tookMs < 4 * SESSION_MS, "another timeout than the member's own was applied");
+      assertThat(tookMs)
+          .as("another timeout than the member's own was applied")
+          .isLessThan(4 * SESSION_MS);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.interop;
 
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
@@ -127,6 +128,7 @@ class CompactionTesterTest {
   private static void assertVerifiedAfterCompaction(String printed) {
     assertTrue(printed.contains("Data verification is completed"), printed);
     Matcher consumed = CONSUMED.matcher(printed);
-    assertTrue(consumed.find() && Integer.parseInt(consumed.group(1)) <= KEYS, printed);
+    assertThat(consumed.find()).as(printed).isTrue();
+    assertThat(Integer.parseInt(consumed.group(1))).as(printed).isLessThanOrEqualTo(KEYS);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.interop;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -56,9 +57,9 @@ class LeaderKillTest {
       assertEquals(read.size(), read.stream().map(Written::value).distinct().count());
       Map<Integer, Integer> last = new HashMap<>();
       for (Written it : read) {
-        assertTrue(
-            Objects.requireNonNullElse(last.put(it.partition(), it.value()), -1) < it.value(),
-            it::toString);
+        assertThat(Objects.requireNonNullElse(last.put(it.partition(), it.value()), -1))
+            .as(it::toString)
+            .isLessThan(it.value());
       }
       System.out.printf("%s records acknowledged, %s read%n", acknowledged.size(), read.size());
     }

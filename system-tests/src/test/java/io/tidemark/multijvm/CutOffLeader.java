@@ -1,6 +1,7 @@
 package io.tidemark.multijvm;
 
 import static io.tidemark.testkit.NumberedRecords.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -136,7 +137,7 @@ class CutOffLeader {
           cluster.heal();
           cluster.awaitWhole(TOPIC);
           ReplicaDescription end = cluster.awaitReplica(topic, leader, it -> true);
-          assertTrue(end.lastEpoch() > before.leaderEpoch());
+          assertThat(end.lastEpoch()).isGreaterThan(before.leaderEpoch());
           ReplicaDescription cut =
               cluster.awaitReplica(topic, old, it -> it.endOffset() == end.endOffset());
           assertEquals(end.lastEpoch(), cut.lastEpoch());

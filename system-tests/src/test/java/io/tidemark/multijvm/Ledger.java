@@ -1,6 +1,7 @@
 package io.tidemark.multijvm;
 
 import static io.tidemark.testkit.NumberedRecords.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -75,7 +76,7 @@ final class Ledger {
     private void acknowledged(long offset, String text) {
       if (promises) {
         String other = promised.put(offset, text);
-        assertTrue(other == null, offset + " is reported for " + other + " and for " + text);
+        assertThat(other).as(offset + " is reported for " + other + " and for " + text).isNull();
       }
     }
   }

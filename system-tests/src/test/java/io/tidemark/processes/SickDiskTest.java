@@ -1,5 +1,6 @@
 package io.tidemark.processes;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -259,7 +260,7 @@ class SickDiskTest {
     int changes = epochs(awaitTopic("the topic", it -> true)) - epochs(before);
     long written = writers.stream().mapToLong(it -> it.written.get()).sum();
     System.out.printf("ISR changes, %s: %s in %s writes%n", load, changes, written);
-    assertTrue(changes <= most, load + ": " + changes + " changes");
+    assertThat(changes).as(load + ": " + changes + " changes").isLessThanOrEqualTo(most);
   }
 
   private static int epochs(TopicDescription topic) {

@@ -2,6 +2,7 @@ package io.tidemark.recipes;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -96,7 +97,7 @@ class ClaimsTest {
     }
 
     long requests = sessionRequests() - before;
-    assertTrue(requests > waiters && requests < 10 * waiters, requests + " requests");
+    assertThat(requests).as(requests + " requests").isGreaterThan(waiters).isLessThan(10 * waiters);
   }
 
   @Test
@@ -210,7 +211,7 @@ class ClaimsTest {
     assertEquals("gone", former.address());
     assertEquals(token, former.token());
     assertEquals(Optional.empty(), await(locks.forceRelease("dead")));
-    assertTrue(hold("dead").token() > token);
+    assertThat(hold("dead").token()).isGreaterThan(token);
   }
 
   @Test
@@ -227,7 +228,7 @@ class ClaimsTest {
             });
 
     assertTrue(terms.tryAcquire(2, 90, SECONDS));
-    assertTrue(BackgroundFailures.get(NODES.node(1)).current().toString().contains("no database"));
+    assertThat(BackgroundFailures.get(NODES.node(1)).current().toString()).contains("no database");
     await(election.stop());
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.recipes;
 
 import static io.tidemark.testkit.internal.simulation.VirtualTime.MS;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -82,7 +83,8 @@ class LockSimulationTest {
     run.time.runUntil("the second holds", second::holds);
 
     assertEquals(Phase.HELD, paused.phase());
-    assertTrue(!first.holds() && second.claim.token() > paused.token());
+    assertThat(first.holds()).isFalse();
+    assertThat(second.claim.token()).isGreaterThan(paused.token());
     run.time.runUntil("the first wakes up", () -> paused.phase() == Phase.ENDED);
     assertTrue(second.holds());
   }

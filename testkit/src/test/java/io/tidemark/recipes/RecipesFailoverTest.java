@@ -2,6 +2,7 @@ package io.tidemark.recipes;
 
 import static io.tidemark.recipes.StateMachinesExamplesTest.await;
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -151,7 +152,7 @@ class RecipesFailoverTest {
     }
     int first = awaitOneOtherThan(0);
     nodes.stop(first);
-    assertTrue(tokens.get(awaitOneOtherThan(first)) > tokens.get(first));
+    assertThat(tokens.get(awaitOneOtherThan(first))).isGreaterThan(tokens.get(first));
     assertEquals(2, tokens.size());
     nodes.restart(first);
     startLocks();
@@ -206,10 +207,10 @@ class RecipesFailoverTest {
     nodes.isolate(1);
     FencedLock next = locks(2).acquire("importer", Duration.ofHours(1));
 
-    assertTrue(await(next.granted()) > old.token());
+    assertThat(await(next.granted())).isGreaterThan(old.token());
     assertFalse(old.isHeld());
     until("the old leader has stopped", running::isEmpty);
-    assertTrue(await(lost).orElseThrow().getMessage().contains("'printer' was not renewed"));
+    assertThat(await(lost).orElseThrow().getMessage()).contains("'printer' was not renewed");
     assertFalse(lease.checkLease());
 
     nodes.heal();

@@ -2,6 +2,7 @@ package io.tidemark.recipes;
 
 import static io.tidemark.recipes.StateMachinesExamplesTest.await;
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -138,7 +139,7 @@ class ScheduledJobTest {
     assertFalse(nextRun.isDone());
     assertTrue(await(parked.discard("mail", "run")));
 
-    assertTrue(await(nextRun).isAfter(await(firstRun)));
+    assertThat(await(nextRun)).isAfter(await(firstRun));
     await(job.stop());
   }
 
@@ -155,7 +156,7 @@ class ScheduledJobTest {
               return run.lock().release();
             });
 
-    assertTrue(await(secondRun).isAfter(await(firstRun)));
+    assertThat(await(secondRun)).isAfter(await(firstRun));
     await(job.stop());
   }
 

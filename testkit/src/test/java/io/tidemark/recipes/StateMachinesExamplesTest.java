@@ -1,6 +1,7 @@
 package io.tidemark.recipes;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -183,7 +184,7 @@ class StateMachinesExamplesTest {
     await(removal);
     assertFalse(await(owners.remove(key)));
     assertEquals(OptionalLong.empty(), await(owners.compareAndSet(key, second, "Cy")));
-    assertTrue(await(owners.put(key, "Ada")) > second);
+    assertThat(await(owners.put(key, "Ada"))).isGreaterThan(second);
 
     assertThrows(IllegalArgumentException.class, () -> owners.compareAndSet(key, -1, "Cy"));
     ReplicatedMap<Long> again = ReplicatedMap.of(Machines.get(system), "owners", Long.class);
@@ -217,12 +218,14 @@ class StateMachinesExamplesTest {
     LockHolder holder = await(locks.holder("report")).orElseThrow();
     assertEquals(system.address().toString(), holder.address());
     assertEquals(second.token(), holder.token());
-    assertTrue(second.isHeld() && second.token() > await(tokenSeen) && !third.isHeld());
+    assertThat(second.isHeld()).isTrue();
+    assertThat(second.token()).isGreaterThan(await(tokenSeen));
+    assertThat(third.isHeld()).isFalse();
     await(withdrawn.release());
     assertThrows(ExecutionException.class, () -> await(withdrawn.granted()));
 
     second.release();
-    assertTrue(await(third.granted()) > second.token());
+    assertThat(await(third.granted())).isGreaterThan(second.token());
     await(third.release());
     assertEquals(Optional.empty(), await(locks.holder("report")));
   }

@@ -1,8 +1,8 @@
 package io.tidemark.testkit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -85,7 +85,7 @@ class ApplicationProcessesTest {
   void each_node_has_its_own_settings_arguments_and_log() {
     NODES.awaitLog(2, "Started counter-2 --verbose");
 
-    assertFalse(NODES.log(1).contains("counter-2"));
+    assertThat(NODES.log(1)).doesNotContain("counter-2");
     String error =
         assertThrows(IllegalArgumentException.class, () -> NODES.port(1, "other")).getMessage();
     assertTrue(error.contains("withPort(\"other\")"), error);

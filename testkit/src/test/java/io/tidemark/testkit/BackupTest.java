@@ -1,6 +1,7 @@
 package io.tidemark.testkit;
 
 import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -170,7 +171,8 @@ class BackupTest {
   void the_list_and_the_status_show_the_complete_backups() {
     List<Backup> all = await(backups.list(""));
 
-    assertTrue(all.contains(first) && all.size() >= 2, all::toString);
+    assertThat(all).contains(first);
+    assertThat(all.size()).as(all::toString).isGreaterThanOrEqualTo(2);
     Awaitility.await()
         .atMost(Duration.ofMinutes(1))
         .until(() -> await(backups.status()).lastCompleteMs() > first.timeMs());
@@ -263,7 +265,7 @@ class BackupTest {
         missing.problems().toString().matches(".*offset 0 in .*" + ordersId + "-0.* is missing.*"),
         missing::toString);
     assertEquals(List.of(), whole.problems());
-    assertTrue(whole.objects() >= 5, whole::toString);
+    assertThat(whole.objects()).as(whole::toString).isGreaterThanOrEqualTo(5);
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.tidemark.testkit;
 
 import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -136,7 +137,7 @@ class CompactionExamplesTest {
 
     assertEquals(9, await(pass).replicas().size());
     assertEquals(List.of(), await(pass).skipped());
-    assertTrue(await(pass).freedBytes() > 0, await(pass)::toString);
+    assertThat(await(pass).freedBytes()).as(await(pass)::toString).isGreaterThan(0);
     assertEquals(3, valuesOf("prices").size());
     prices.close();
     await(changes);
@@ -147,10 +148,10 @@ class CompactionExamplesTest {
   void a_topic_gets_a_deadline_for_erasure() {
     TIDEMARK.createTopic("customers", 1);
     put("customers", "customer-7", "Ada Lovelace");
-    assertTrue(
-        assertInstanceOf(TopicException.class, failureOf(tidemark.admin().compact("customers")))
-            .getMessage()
-            .contains("its cleanup-policy is 'delete'"));
+    assertThat(
+            assertInstanceOf(TopicException.class, failureOf(tidemark.admin().compact("customers")))
+                .getMessage())
+        .contains("its cleanup-policy is 'delete'");
 
     Map<String, String> erasure =
         Map.of(
@@ -281,7 +282,7 @@ class CompactionExamplesTest {
       assertEquals(Map.of("b", 2), contentOf(table));
     }
     var arrays = ConsumerSettings.create(tidemark, Deserializer.bytes(), Deserializer.string());
-    assertTrue(failureOf(Table.of(arrays, "counts").caughtUp()).getMessage().contains("arrays"));
+    assertThat(failureOf(Table.of(arrays, "counts").caughtUp()).getMessage()).contains("arrays");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.tidemark.testkit;
 
 import static io.tidemark.testkit.NumberedRecords.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -279,7 +280,7 @@ class ConsumerGroupClusterTest {
           await(records.write(1));
           assertTrue(!latest.isEmpty());
         });
-    assertTrue(latest.get(0) >= 10, latest::toString);
+    assertThat(latest.get(0)).as(latest::toString).isGreaterThanOrEqualTo(10);
     await(control.shutdown());
   }
 

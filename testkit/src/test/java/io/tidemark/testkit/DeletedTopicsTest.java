@@ -1,8 +1,8 @@
 package io.tidemark.testkit;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
@@ -83,7 +83,9 @@ class DeletedTopicsTest {
         grown,
         startBefore,
         startAfter);
-    assertTrue(grown < (1 << 20) + (long) TOPICS * BYTES_PER_TOPIC, "heap grew by " + grown);
+    assertThat(grown)
+        .as("heap grew by " + grown)
+        .isLessThan((1 << 20) + (long) TOPICS * BYTES_PER_TOPIC);
     assertEquals(
         2, LocalStorage.get(TIDEMARK.node(1)).metrics().recoveries(), "logs opened at the start");
   }

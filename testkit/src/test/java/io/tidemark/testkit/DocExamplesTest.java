@@ -1,6 +1,7 @@
 package io.tidemark.testkit;
 
 import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -45,7 +46,9 @@ class DocExamplesTest {
     List<String> examples =
         JAVA.matcher(text).results().map(MatchResult::group).map(it -> example(it)).toList();
 
-    assertTrue(examples.size() >= least, page + " has " + examples.size() + " examples");
+    assertThat(examples.size())
+        .as(page + " has " + examples.size() + " examples")
+        .isGreaterThanOrEqualTo(least);
     examples.forEach(
         example -> assertTrue(source.contains(example), test + " does not have: " + example));
   }
@@ -69,8 +72,14 @@ class DocExamplesTest {
             .map(it -> lines(it.group(1)))
             .toList();
 
-    assertTrue(examples.size() >= 6, "the page has " + examples.size() + " examples");
-    examples.forEach(it -> assertTrue(all.indexOf(it) >= 0, project + " does not have: " + it));
+    assertThat(examples.size())
+        .as("the page has " + examples.size() + " examples")
+        .isGreaterThanOrEqualTo(6);
+    examples.forEach(
+        it ->
+            assertThat(all.indexOf(it))
+                .as(project + " does not have: " + it)
+                .isGreaterThanOrEqualTo(0));
   }
 
   private static String example(String block) {

@@ -1,6 +1,7 @@
 package io.tidemark.testkit;
 
 import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -202,7 +203,7 @@ class MachinesTest {
       nodes.kill(nodes.leader(type, ids.get(999)));
       killed.complete(null);
 
-      assertTrue(ids.subList(10, 999).equals(await(rest)));
+      assertThat(await(rest)).isEqualTo(ids.subList(10, 999));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.testkit;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -44,7 +45,8 @@ class NodeMemoryTest {
     MemoryBudget memory = MemoryBudgetExtension.of(TIDEMARK.node(1));
     Awaitility.await()
         .until(() -> memory.used(MemoryCategory.MACHINES) <= memory.limit(MemoryCategory.MACHINES));
-    assertTrue(memory.used(MemoryCategory.MACHINES) > memory.limit(MemoryCategory.MACHINES) / 2);
+    assertThat(memory.used(MemoryCategory.MACHINES))
+        .isGreaterThan(memory.limit(MemoryCategory.MACHINES) / 2);
   }
 
   @Test

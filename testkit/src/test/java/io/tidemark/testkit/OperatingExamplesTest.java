@@ -1,5 +1,6 @@
 package io.tidemark.testkit;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -190,11 +191,8 @@ class OperatingExamplesTest {
             CompletionException.class,
             () -> InProcessNodes.await(tidemark.admin().setGroupOffsets("billing", offsets)));
 
-    assertTrue(
-        failure
-            .getCause()
-            .getMessage()
-            .contains("partition 1 does not exist; the topic has only 1"));
+    assertThat(failure.getCause().getMessage())
+        .contains("partition 1 does not exist; the topic has only 1");
   }
 
   @Test

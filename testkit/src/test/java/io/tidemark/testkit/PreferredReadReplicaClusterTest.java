@@ -1,9 +1,9 @@
 package io.tidemark.testkit;
 
 import static io.tidemark.testkit.NumberedRecords.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.PartitionReader;
 import io.tidemark.internal.record.RecordBatch;
@@ -48,7 +48,7 @@ class PreferredReadReplicaClusterTest {
       PartitionReader.Batches response = await(reader.fetch(next));
       List<RecordBatch> batches = RecordBatches.list(response.records().duplicate());
       for (RecordBatch batch : batches) {
-        assertTrue(batch.baseOffset() <= next, "a gap at offset " + next);
+        assertThat(batch.baseOffset()).as("a gap at offset " + next).isLessThanOrEqualTo(next);
         next = Math.max(next, Math.min(batch.nextOffset(), response.highWatermark()));
       }
     }

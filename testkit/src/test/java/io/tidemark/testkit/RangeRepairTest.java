@@ -1,10 +1,10 @@
 package io.tidemark.testkit;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
@@ -238,7 +238,7 @@ class RangeRepairTest {
         "%s MiB: %s KiB of traffic, %s ms%n",
         MIB, sent >> 10, (System.nanoTime() - began) / 1_000_000);
     assertNotEquals(leader, TIDEMARK.leader(topic, 0));
-    assertTrue(sent > 0 && sent < ((long) MIB << 20) / 8, sent + " bytes");
+    assertThat(sent).as(sent + " bytes").isGreaterThan(0).isLessThan(((long) MIB << 20) / 8);
   }
 
   /** The batches of repairs, and all that the nodes have appended to their logs. */

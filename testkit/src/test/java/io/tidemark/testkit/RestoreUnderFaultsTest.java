@@ -5,9 +5,9 @@ import static io.tidemark.testkit.BackupTest.producer;
 import static io.tidemark.testkit.BackupTest.read;
 import static io.tidemark.testkit.BackupTest.settings;
 import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.stream.KillSwitches;
 import akka.stream.RestartSettings;
@@ -155,7 +155,7 @@ class RestoreUnderFaultsTest {
         copies.add(amounts(source, name));
         assertEquals(0, copies.get(copies.size() - 1).stream().mapToLong(it -> it).sum(), name);
       }
-      assertTrue(copies.get(0).size() < copies.get(MOMENTS - 1).size());
+      assertThat(copies.get(0).size()).isLessThan(copies.get(MOMENTS - 1).size());
     }
     for (int i = MOMENTS - CLUSTERS; i < MOMENTS; i++) {
       try (TidemarkTestKit target = TidemarkTestKit.singleNode().start()) {

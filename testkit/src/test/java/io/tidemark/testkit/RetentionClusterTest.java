@@ -1,6 +1,7 @@
 package io.tidemark.testkit;
 
 import static io.tidemark.testkit.NumberedRecords.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -69,7 +70,9 @@ class RetentionClusterTest {
 
   private void assertNodesHoldLessThan(long bytes) {
     for (int id : LocalCluster.IDS) {
-      assertTrue(cluster.journalBytes(id) < bytes, () -> "node " + id + " has not shrunk");
+      assertThat(cluster.journalBytes(id))
+          .as(() -> "node " + id + " has not shrunk")
+          .isLessThan(bytes);
     }
   }
 
@@ -87,7 +90,9 @@ class RetentionClusterTest {
     cluster.createTopic(TOPIC, 1, Map.of("retention-bytes", String.valueOf(4 << 20)));
     writeLargeRecords();
 
-    cluster.awaitAssert(() -> assertTrue(earliest() >= 14, () -> "starts at " + earliest()));
+    cluster.awaitAssert(
+        () ->
+            assertThat(earliest()).as(() -> "starts at " + earliest()).isGreaterThanOrEqualTo(14));
     cluster.awaitAssert(() -> assertNodesHoldLessThan(WRITTEN * 3 / 4));
     LocalCluster.IDS.forEach(
         id -> {
@@ -99,7 +104,7 @@ class RetentionClusterTest {
 
     long from = earliest();
     PartitionReader reader = await(cluster.client().reader(TOPIC, 0));
-    assertTrue(from >= 14);
+    assertThat(from).isGreaterThanOrEqualTo(14);
     assertEquals(48, await(reader.latest()));
     assertTrue(await(reader.fetch(47)).records().hasRemaining());
   }

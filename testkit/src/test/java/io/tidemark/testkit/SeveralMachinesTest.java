@@ -2,6 +2,7 @@ package io.tidemark.testkit;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -93,7 +94,7 @@ class SeveralMachinesTest {
 
     assertEquals(Map.of("ada", -5, "ben", 5), kit.states(ACCOUNT));
     assertEquals(List.of("ada"), kit.list(ACCOUNT, "overdrawn"));
-    assertTrue(kit.now().isBefore(start.plusMillis(10)));
+    assertThat(kit.now()).isBefore(start.plusMillis(10));
     kit.withRule("no debts", it -> it.list(ACCOUNT, "overdrawn").isEmpty());
     failureOf(kit::settle, "account 'ada': -5");
   }

@@ -1,6 +1,7 @@
 package io.tidemark.testkit;
 
 import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -157,14 +158,14 @@ class TransactionsExamplesTest {
         () -> producerSettings.withTransactionalId("x".repeat(250)));
     Producer<String, String> producer =
         Producer.create(producerSettings.withTransactionalId("wrong"));
-    assertTrue(
-        await(
+    assertThat(
+            await(
                 producer
                     .send(new ProducerRecord<>("t", "k", "v"))
-                    .handle((no, failure) -> failure.getMessage()))
-            .contains("only within transact"));
+                    .handle((no, failure) -> failure.getMessage())))
+        .contains("only within transact");
     await(producer.close());
-    assertTrue(reasonOf(producer.transact(tx -> {})).getMessage().contains("closed"));
+    assertThat(reasonOf(producer.transact(tx -> {})).getMessage()).contains("closed");
   }
 
   private final AtomicInteger seen = new AtomicInteger();
@@ -198,7 +199,7 @@ class TransactionsExamplesTest {
 
     await(billing.take(orders.size()).run(system));
     assertEquals(orders, committed("invoices"));
-    assertTrue(seen.get() > orders.size());
+    assertThat(seen.get()).isGreaterThan(orders.size());
   }
 
   private void write(String topic, int records) {
@@ -228,7 +229,9 @@ class TransactionsExamplesTest {
                 .map(committed -> seen.get())
                 .runWith(Sink.head(), system));
 
-    assertTrue(takenBeforeTheFirstCommit <= 10, takenBeforeTheFirstCommit + " records");
+    assertThat(takenBeforeTheFirstCommit)
+        .as(takenBeforeTheFirstCommit + " records")
+        .isLessThanOrEqualTo(10);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tidemark.bench.budget;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -51,7 +52,7 @@ class CostBudgetTest {
 
   @Test
   void a_work_without_a_budget_fails() {
-    assertTrue(budget.check("new", CostMetric.MESSAGES, 0).orElseThrow().contains("has no budget"));
+    assertThat(budget.check("new", CostMetric.MESSAGES, 0).orElseThrow()).contains("has no budget");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tidemark.bench.harness;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -80,11 +81,11 @@ class MeasuringTest {
     InFlightLimit inFlight = new InFlightLimit(400, 100);
     SendSchedule pace = SendSchedule.atRate(inFlight, 1_000, System.nanoTime());
 
-    assertTrue(pace.await(0) != SendSchedule.SKIPPED);
-    assertTrue(pace.await(0) != SendSchedule.SKIPPED);
+    assertThat(pace.await(0)).isNotEqualTo(SendSchedule.SKIPPED);
+    assertThat(pace.await(0)).isNotEqualTo(SendSchedule.SKIPPED);
     assertEquals(SendSchedule.SKIPPED, pace.await(0));
     inFlight.give();
-    assertTrue(pace.await(0) != SendSchedule.SKIPPED);
+    assertThat(pace.await(0)).isNotEqualTo(SendSchedule.SKIPPED);
     assertFalse(inFlight.take());
   }
 

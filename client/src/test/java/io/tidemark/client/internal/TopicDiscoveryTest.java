@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -49,6 +50,6 @@ class TopicDiscoveryTest {
 
   @Test
   void the_warning_says_when_no_broker_responds() {
-    assertTrue(search.errorsToReport(5 * SECOND).get(0).contains("no broker answers"));
+    assertThat(search.errorsToReport(5 * SECOND).get(0)).contains("no broker answers");
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -91,7 +92,7 @@ class TidemarkSettingsTest {
         assertThrows(IllegalArgumentException.class, () -> TidemarkSettings.from(wrong));
 
     assertTrue(failure.getMessage().contains(setting + "; allowed: "), failure.getMessage());
-    assertTrue(failure.getMessage().startsWith("tidemark.topic-defaults: "));
+    assertThat(failure.getMessage()).startsWith("tidemark.topic-defaults: ");
   }
 
   @ParameterizedTest
@@ -107,7 +108,7 @@ class TidemarkSettingsTest {
     List<String> warnings = TidemarkSettings.from(config(setting)).warnings();
 
     assertEquals(1, warnings.size());
-    assertTrue(warnings.get(0).contains(setting.substring(0, setting.indexOf(' '))));
+    assertThat(warnings.get(0)).contains(setting.substring(0, setting.indexOf(' ')));
   }
 
   private static Config config(String overrides) {

@@ -4,6 +4,7 @@ import static io.tidemark.internal.kafka.ThreeBrokers.ask;
 import static io.tidemark.internal.kafka.ThreeBrokers.map;
 import static io.tidemark.internal.kafka.ThreeBrokers.name;
 import static io.tidemark.internal.kafka.ThreeBrokers.until;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -256,9 +257,9 @@ class AdminAsInKafkaTest {
   void the_first_calls_of_consoles_are_answered() throws Exception {
     var disk =
         admin.describeLogDirs(List.of(1)).allDescriptions().get().get(1).values().iterator().next();
-    assertTrue(
-        0 < disk.usableBytes().orElseThrow()
-            && disk.usableBytes().orElseThrow() <= disk.totalBytes().orElseThrow());
+    assertThat(disk.usableBytes().orElseThrow())
+        .isGreaterThan(0)
+        .isLessThanOrEqualTo(disk.totalBytes().orElseThrow());
     assertNotNull(
         admin
             .describeFeatures()

@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -190,7 +191,7 @@ class AdminClientTest {
       while ((double) fetches.metricValue() < 3) {
         consumer.poll(Duration.ofMillis(20));
       }
-      assertTrue(System.nanoTime() - start > TimeUnit.MILLISECONDS.toNanos(3 * 490));
+      assertThat(System.nanoTime() - start).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(3 * 490));
     }
   }
 

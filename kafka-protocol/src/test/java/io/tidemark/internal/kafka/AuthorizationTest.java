@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -146,7 +147,8 @@ class AuthorizationTest {
       producer.send(new ProducerRecord<>("orders", "x".repeat(300_000))).get();
       producer.send(new ProducerRecord<>("orders", "x")).get();
 
-      assertTrue(System.nanoTime() - before >= Duration.ofMillis(500).toNanos());
+      assertThat(System.nanoTime() - before)
+          .isGreaterThanOrEqualTo(Duration.ofMillis(500).toNanos());
       assertFails(
           TopicAuthorizationException.class, producer.send(new ProducerRecord<>("hidden", "x")));
       assertEquals(Set.of("orders"), consumer.listTopics().keySet());

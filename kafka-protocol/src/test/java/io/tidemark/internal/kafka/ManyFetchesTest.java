@@ -1,6 +1,6 @@
 package io.tidemark.internal.kafka;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
@@ -71,7 +71,8 @@ class ManyFetchesTest {
 
     for (int i = 0; i < 20; i++) {
       var answer = answers.poll(LONGEST_WAIT_MS * 2 / 3, TimeUnit.MILLISECONDS);
-      assertTrue(answer != null && answer.get() > RECORD_BYTES, "answer " + i);
+      assertThat(answer).as("answer " + i).isNotNull();
+      assertThat(answer.get()).as("answer " + i).isGreaterThan(RECORD_BYTES);
     }
 
     try (var producer = Clients.producer(PORT)) {
@@ -84,6 +85,6 @@ class ManyFetchesTest {
 
   @Test
   void a_fetch_of_no_bytes_gets_the_first_batch() throws IOException {
-    assertTrue(fetch(new FetchRequestData().setMaxBytes(0)) > RECORD_BYTES);
+    assertThat(fetch(new FetchRequestData().setMaxBytes(0))).isGreaterThan(RECORD_BYTES);
   }
 }

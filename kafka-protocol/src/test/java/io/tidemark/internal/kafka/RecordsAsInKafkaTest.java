@@ -2,8 +2,8 @@ package io.tidemark.internal.kafka;
 
 import static io.tidemark.internal.kafka.ThreeBrokers.ask;
 import static io.tidemark.internal.kafka.ThreeBrokers.name;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -192,7 +192,8 @@ class RecordsAsInKafkaTest {
               .timestamp();
     }
 
-    assertTrue(before <= written && written <= System.currentTimeMillis(), "" + written);
+    assertThat(before).as("" + written).isLessThanOrEqualTo(written);
+    assertThat(written).isLessThanOrEqualTo(System.currentTimeMillis());
     var record = firstRecord(topic);
     assertEquals(TimestampType.LOG_APPEND_TIME, record.timestampType());
     assertEquals(written, record.timestamp());
@@ -225,7 +226,7 @@ class RecordsAsInKafkaTest {
 
     assertEquals(Optional.of(0), find(topic, OffsetSpec.earliest()).leaderEpoch());
     assertEquals(Optional.of(0), find(topic, OffsetSpec.forTimestamp(5)).leaderEpoch());
-    assertTrue(find(topic, OffsetSpec.latest()).leaderEpoch().orElseThrow() > 0);
+    assertThat(find(topic, OffsetSpec.latest()).leaderEpoch().orElseThrow()).isGreaterThan(0);
   }
 
   @Test
@@ -322,7 +323,9 @@ class RecordsAsInKafkaTest {
     long start = System.nanoTime();
     assertEquals(List.of(1, 0), fetch(topic, 2, 150_000, request));
 
-    assertTrue(System.nanoTime() - start < wait.toNanos() * 9 / 10, "the fetch has waited");
+    assertThat(System.nanoTime() - start)
+        .as("the fetch has waited")
+        .isLessThan(wait.toNanos() * 9 / 10);
   }
 
   @Test
@@ -333,6 +336,6 @@ class RecordsAsInKafkaTest {
     long start = System.nanoTime();
     assertEquals(List.of(1, 0), fetch(topic, 2, 150_000, request));
 
-    assertTrue(System.nanoTime() - start >= Duration.ofMillis(190).toNanos());
+    assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(Duration.ofMillis(190).toNanos());
   }
 }

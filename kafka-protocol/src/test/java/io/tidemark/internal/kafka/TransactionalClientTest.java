@@ -1,9 +1,9 @@
 package io.tidemark.internal.kafka;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.cluster.internal.node.Node;
@@ -230,7 +230,7 @@ class TransactionalClientTest {
       producer.commitTransaction();
 
       assertEquals(101, readTo(consumer, "record 99").size());
-      assertTrue(whileOpen < 20, whileOpen + " fetches");
+      assertThat(whileOpen).as(whileOpen + " fetches").isLessThan(20);
       consumer.close(CloseOptions.timeout(Duration.ZERO));
     }
   }

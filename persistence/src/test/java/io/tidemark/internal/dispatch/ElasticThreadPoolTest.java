@@ -1,10 +1,10 @@
 package io.tidemark.internal.dispatch;
 
 import static java.util.concurrent.CompletableFuture.runAsync;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -38,7 +38,7 @@ class ElasticThreadPoolTest {
     }
 
     done.await();
-    assertTrue(threads.size() <= 20, threads::toString);
+    assertThat(threads.size()).as(threads::toString).isLessThanOrEqualTo(20);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tidemark.internal.inspect;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -98,7 +99,7 @@ class StorageInspectionTest {
     assertEquals(List.of(), report.damages());
     assertEquals(15, report.highest());
     assertEquals(15, report.entries());
-    assertTrue(report.segments() > 2);
+    assertThat(report.segments()).isGreaterThan(2);
     assertEquals(
         new Offsets(12, 40, 38, 0, List.of(new Epoch(0, 12), new Epoch(3, 38))),
         report.offsets().orElseThrow());
@@ -116,7 +117,7 @@ class StorageInspectionTest {
     LogInspectionReport report = inspect();
 
     assertEquals(List.of(), report.damages());
-    assertTrue(report.deleted() > 0, report::toString);
+    assertThat(report.deleted()).as(report::toString).isGreaterThan(0);
     assertEquals(
         new Offsets(12, 40, 38, 0, List.of(new Epoch(0, 12), new Epoch(3, 38))),
         report.offsets().orElseThrow());
@@ -130,7 +131,7 @@ class StorageInspectionTest {
       Files.delete(snapshot);
     }
 
-    assertTrue(onlyDamage().what().contains("no snapshot covers them"));
+    assertThat(onlyDamage().what()).contains("no snapshot covers them");
   }
 
   /** Cleans the offsets 0 to 7 into these batches. */
@@ -193,7 +194,7 @@ class StorageInspectionTest {
     List<LogEvent> events =
         List.of(new LeaderEpochStarted(0, 0), new BatchesAppended(ByteBuffer.allocate(90), 0));
     EventWriter.write(directory, ID, (state, event) -> state, NO_SNAPSHOTS, events);
-    assertTrue(onlyDamage().what().contains("magic"));
+    assertThat(onlyDamage().what()).contains("magic");
 
     EventWriter.write(
         directory, "b", (state, event) -> state, NO_SNAPSHOTS, List.of(new LogTruncated(9)));

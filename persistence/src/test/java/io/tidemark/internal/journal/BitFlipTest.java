@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -186,7 +187,7 @@ class BitFlipTest {
         if (name.startsWith(DATA + "/ahead")) {
           found.remove(OS);
           long disturbed = found.values().stream().filter(it -> it != Outcome.RIGHT).count();
-          assertTrue(disturbed <= 1, context + ": " + found);
+          assertThat(disturbed).as(context + ": " + found).isLessThanOrEqualTo(1);
         }
       }
     }
@@ -255,14 +256,17 @@ class BitFlipTest {
         return Outcome.RIGHT;
       }
       assertEquals(expected.subList(0, read.size()), read, context);
-      assertTrue(highest + 1 >= lastGroupBegins.get(id), context + ": ends at " + highest);
+      assertThat(highest + 1)
+          .as(context + ": ends at " + highest)
+          .isGreaterThanOrEqualTo(lastGroupBegins.get(id));
       assertTrue(
           reported || logs.cuts().containsKey(id), context + ": not reported, ends at " + highest);
       return Outcome.CUT;
     } catch (DamagedLogException e) {
       assertEquals(expected.subList(0, read.size()), read, context);
       assertTrue(e.getMessage().contains(DATA + "/journal/" + id), context + ": " + e);
-      assertTrue(e.sequenceNr() > 0 && e.position() >= 0, context + ": " + e);
+      assertThat(e.sequenceNr()).as(context + ": " + e).isGreaterThan(0);
+      assertThat(e.position()).as(context + ": " + e).isGreaterThanOrEqualTo(0);
       return Outcome.ERROR;
     }
   }
@@ -282,6 +286,6 @@ class BitFlipTest {
         assertEquals("state " + key.sequenceNr(), new String(content.payload()), context);
       }
     }
-    assertTrue(damaged <= 1, context);
+    assertThat(damaged).as(context).isLessThanOrEqualTo(1);
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.journal;
 
 import static io.tidemark.internal.journal.repair.MendedReplica.ID;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -174,7 +175,7 @@ class CompactedMendingTest {
     assertEquals(replica.state, restarted.state);
     assertHasTheTable(restarted);
     assertEquals(100 * RECORDS, restarted.state.cleaning().highWatermark());
-    assertTrue(restarted.state.cleaning().range().tombstonesRemovedBelow() > 0);
+    assertThat(restarted.state.cleaning().range().tombstonesRemovedBelow()).isGreaterThan(0);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -62,9 +63,9 @@ class CrashTest {
     }
 
     void endsAt(long highest) {
-      assertTrue(
-          highest >= acknowledged,
-          writer + " ends at " + highest + ", acknowledged was " + acknowledged);
+      assertThat(highest)
+          .as(writer + " ends at " + highest + ", acknowledged was " + acknowledged)
+          .isGreaterThanOrEqualTo(acknowledged);
       computeUpTo(highest);
       assertTrue(ends.get((int) highest), writer + " ends within a write, at " + highest);
     }
@@ -86,9 +87,11 @@ class CrashTest {
       writeAheads += writeAheadFiles();
       verify();
     }
-    assertTrue(writeAheads > 0, "no group of small writes went through a write-ahead file");
+    assertThat(writeAheads)
+        .as("no group of small writes went through a write-ahead file")
+        .isGreaterThan(0);
     for (Known log : logs.values()) {
-      assertTrue(log.acknowledged > 0, log.writer + " acknowledged nothing");
+      assertThat(log.acknowledged).as(log.writer + " acknowledged nothing").isGreaterThan(0);
     }
     System.out.println("CrashTest: " + ROUNDS + " rounds, " + acknowledged() + " acknowledged");
   }
@@ -111,7 +114,9 @@ class CrashTest {
           writer.toHandle().destroyForcibly();
         }
       }
-      assertTrue(seen >= lines, "the writer ended by itself after " + seen + " lines");
+      assertThat(seen)
+          .as("the writer ended by itself after " + seen + " lines")
+          .isGreaterThanOrEqualTo(lines);
     } finally {
       writer.destroyForcibly().waitFor();
     }
@@ -177,7 +182,9 @@ class CrashTest {
         1,
         (sequenceNr, payload) -> {
           if (next[0] == 0) {
-            assertTrue(sequenceNr <= covered + 1, writer + " begins with " + sequenceNr);
+            assertThat(sequenceNr)
+                .as(writer + " begins with " + sequenceNr)
+                .isLessThanOrEqualTo(covered + 1);
           } else {
             assertEquals(next[0], sequenceNr, writer.toString());
           }

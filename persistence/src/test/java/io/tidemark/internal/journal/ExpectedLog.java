@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -71,8 +72,12 @@ final class ExpectedLog {
     String log = context + " log " + id + ": ";
     long least = Math.max(acknowledged, deleted);
     least = lastEntryAt(least);
-    assertTrue(highest >= least, log + "ends at " + highest + ", must have " + least);
-    assertTrue(highest <= written.size(), log + "ends at " + highest + ", is " + written.size());
+    assertThat(highest)
+        .as(log + "ends at " + highest + ", must have " + least)
+        .isGreaterThanOrEqualTo(least);
+    assertThat(highest)
+        .as(log + "ends at " + highest + ", is " + written.size())
+        .isLessThanOrEqualTo(written.size());
     assertTrue(writeEnds.contains(highest), log + "ends within a write, at " + highest);
     List<String> there = new ArrayList<>();
     for (long i = 1; i <= highest; i++) {
@@ -81,10 +86,12 @@ final class ExpectedLog {
       }
     }
     int gone = there.size() - read.size();
-    assertTrue(gone >= 0, log + read + " but written was " + there);
+    assertThat(gone).as(log + read + " but written was " + there).isGreaterThanOrEqualTo(0);
     assertEquals(there.subList(gone, there.size()), read, log);
     long lastGone = gone == 0 ? 0 : sequenceNr(there.get(gone - 1));
-    assertTrue(lastGone <= deleting, log + lastGone + " is gone, deleted up to " + deleting);
+    assertThat(lastGone)
+        .as(log + lastGone + " is gone, deleted up to " + deleting)
+        .isLessThanOrEqualTo(deleting);
     assertTrue(
         read.isEmpty() || sequenceNr(read.get(0)) > deleted, log + "deleted entries are back");
     written.subList((int) highest, written.size()).clear();
@@ -107,7 +114,9 @@ final class ExpectedLog {
     }
     for (Map.Entry<SnapshotFiles.Key, String> each : found.entrySet()) {
       assertEquals("state " + each.getKey().sequenceNr(), each.getValue(), context);
-      assertTrue(each.getKey().sequenceNr() <= highest, context + " snapshot beyond " + highest);
+      assertThat(each.getKey().sequenceNr())
+          .as(context + " snapshot beyond " + highest)
+          .isLessThanOrEqualTo(highest);
     }
     snapshots.clear();
     snapshots.putAll(found);

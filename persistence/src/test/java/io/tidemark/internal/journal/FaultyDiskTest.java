@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tidemark.common.StorageException;
@@ -127,7 +128,7 @@ class FaultyDiskTest {
     try {
       storage.open();
     } catch (StorageException e) {
-      assertFalse(e.getCause() == null, e.getMessage());
+      assertThat(e.getCause()).as(e.getMessage()).isNotNull();
     } catch (IOException e) {
       assertFalse(e instanceof DamagedLogException, e.toString());
     }

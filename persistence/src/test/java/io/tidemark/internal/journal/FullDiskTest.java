@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -86,7 +87,7 @@ class FullDiskTest {
     long acknowledged = 1;
     while (tryAdd(kit, counter)) {
       acknowledged++;
-      assertTrue(acknowledged < 1_000, "the disk is never full");
+      assertThat(acknowledged).as("the disk is never full").isLessThan(1_000);
     }
     return acknowledged;
   }

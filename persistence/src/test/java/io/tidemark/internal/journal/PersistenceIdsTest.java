@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -145,7 +146,7 @@ class PersistenceIdsTest {
               path.toString());
         }
       }
-      assertTrue(files > 8, "only " + files + " files");
+      assertThat(files).as("only " + files + " files").isGreaterThan(8);
       assertFalse(Files.exists(written.resolve("clean-shutdown")));
     }
   }

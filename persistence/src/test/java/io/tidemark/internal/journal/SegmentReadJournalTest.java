@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -99,7 +100,7 @@ class SegmentReadJournalTest {
 
     assertEquals(List.of(texts(1, 600)), all.stream().map(EventEnvelope::event).toList());
     assertEquals(600, all.get(599).sequenceNr());
-    assertTrue(all.get(0).timestamp() > 0);
+    assertThat(all.get(0).timestamp()).isGreaterThan(0);
     assertEquals(List.of("v300", "v301", "v302", "v303"), some);
     assertEquals(
         List.of(),
@@ -267,10 +268,10 @@ class SegmentReadJournalTest {
     List<Long> seen = get(live);
 
     for (int i = 1; i < seen.size(); i++) {
-      assertTrue(seen.get(i) > seen.get(i - 1), seen::toString);
+      assertThat(seen.get(i)).as(seen::toString).isGreaterThan(seen.get(i - 1));
     }
     assertEquals(numbers(deleted + 1, events), seen.stream().filter(aboveOf(deleted)).toList());
-    assertTrue(LocalStorage.get(kit.system()).metrics().segments() > 1);
+    assertThat(LocalStorage.get(kit.system()).metrics().segments()).isGreaterThan(1);
   }
 
   private static Predicate<Long> aboveOf(long deleted) {
@@ -325,7 +326,7 @@ class SegmentReadJournalTest {
       rest.add(next.get().sequenceNr());
     }
     assertEquals(numbers(901, 1_000), rest.stream().filter(aboveOf(900)).toList());
-    assertTrue(rest.size() < 500, "read ahead: " + rest.size());
+    assertThat(rest.size()).as("read ahead: " + rest.size()).isLessThan(500);
   }
 
   @Test

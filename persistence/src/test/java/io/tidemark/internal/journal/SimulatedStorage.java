@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -187,7 +188,9 @@ final class SimulatedStorage {
     Map<SnapshotFiles.Key, String> found = new HashMap<>();
     for (SnapshotFiles.Key key : snapshots.list(log.id)) {
       SnapshotFiles.Content content = snapshots.load(log.id, key).orElse(null);
-      assertTrue(content != null, context + ": snapshot " + key + " of " + log.id + " is damaged");
+      assertThat(content)
+          .as(context + ": snapshot " + key + " of " + log.id + " is damaged")
+          .isNotNull();
       found.put(key, new String(content.payload(), StandardCharsets.UTF_8));
     }
     log.foundSnapshots(found, highest, context);

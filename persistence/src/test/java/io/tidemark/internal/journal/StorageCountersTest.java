@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -96,7 +97,8 @@ class StorageCountersTest {
       long exact = latencies[(int) Math.ceil(latencies.length * percentile / 100) - 1];
       long found = seen.percentileNanos(percentile);
       String context = "seed " + seed + " percentile " + percentile + ": " + found + " of " + exact;
-      assertTrue(found >= exact && found - exact <= exact / 8, context);
+      assertThat(found).as(context).isGreaterThanOrEqualTo(exact);
+      assertThat(found - exact).as(context).isLessThanOrEqualTo(exact / 8);
     }
     assertEquals(latencies[latencies.length - 1], seen.maxNanos());
     assertThrows(IllegalArgumentException.class, () -> seen.percentileNanos(0));
@@ -169,7 +171,7 @@ class StorageCountersTest {
     ActorTestKit kit = ActorTestKit.create(config(Listener.class.getName()));
     Listener before = Listener.latest;
     LocalStorage.get(kit.system());
-    assertTrue(Listener.latest != before);
+    assertThat(Listener.latest).isNotSameAs(before);
     kit.shutdownTestKit();
 
     for (String wrong : List.of("no.such.Class", "java.lang.String")) {
@@ -198,8 +200,8 @@ class StorageCountersTest {
     StorageStatistics seen = TidemarkStorage.get(kit.system()).metrics();
 
     assertEquals(20, seen.entries());
-    assertTrue(seen.commits() > 0 && seen.commits() <= 20, seen::toString);
-    assertTrue(seen.bytes() >= 20 * EntryFormat.FIXED, seen::toString);
+    assertThat(seen.commits()).as(seen::toString).isGreaterThan(0).isLessThanOrEqualTo(20);
+    assertThat(seen.bytes()).as(seen::toString).isGreaterThanOrEqualTo(20 * EntryFormat.FIXED);
     assertEquals(1, seen.recoveries());
     assertEquals(1, seen.segments());
     assertEquals(policy.equals("os") ? 0 : seen.commits(), seen.flushes());

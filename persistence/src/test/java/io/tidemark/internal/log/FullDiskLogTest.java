@@ -1,7 +1,7 @@
 package io.tidemark.internal.log;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
@@ -176,7 +176,7 @@ class FullDiskLogTest {
     takeNoSnapshots();
     persist(new LogStartAdvanced(38));
     owner.expectNoMessage(Duration.ofMillis(1_500));
-    assertTrue(bytesOfSegments() > 9 << 20);
+    assertThat(bytesOfSegments()).isGreaterThan(9 << 20);
 
     Files.delete(directory.resolve("snapshots"));
 
@@ -194,6 +194,6 @@ class FullDiskLogTest {
     storage.deleteLog(storage.persistenceIds().get(0));
 
     await(() -> directory.toFile().list((in, name) -> name.endsWith(".deleted")).length == 0);
-    assertFalse(bytesOfSegments() > 0);
+    assertThat(bytesOfSegments()).isLessThanOrEqualTo(0);
   }
 }

@@ -1,7 +1,7 @@
 package io.tidemark.internal.log;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
@@ -194,7 +194,7 @@ class LogStatePropertiesTest {
 
     for (long from = model.start; from < model.end; from++) {
       assertEquals(1, RecordBatches.list(model.log.read(from, model.end, 1)).size());
-      assertTrue(model.log.read(from, from, Integer.MAX_VALUE).remaining() == 0);
+      assertThat(model.log.read(from, from, Integer.MAX_VALUE).remaining()).isEqualTo(0);
     }
   }
 
@@ -214,7 +214,7 @@ class LogStatePropertiesTest {
               .map(Batch::baseOffset)
               .toList();
 
-      assertTrue(known.size() >= last.size(), known + " of " + written);
+      assertThat(known.size()).as(known + " of " + written).isGreaterThanOrEqualTo(last.size());
       assertEquals(last, known.subList(known.size() - last.size(), known.size()));
     }
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.memory;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -50,8 +51,9 @@ class MemoryBudgetTest {
       }
     }
 
-    assertTrue(
-        busy.bytes() > 900 && idle.bytes() > 900 && budget.used(MemoryCategory.MACHINES) < 2_000);
+    assertThat(busy.bytes()).isGreaterThan(900);
+    assertThat(idle.bytes()).isGreaterThan(900);
+    assertThat(budget.used(MemoryCategory.MACHINES)).isLessThan(2_000);
   }
 
   @Test
@@ -90,6 +92,6 @@ class MemoryBudgetTest {
     }
 
     assertTrue(budget.open(MemoryCategory.KEYS, "orders").hasRoom(3_000));
-    assertTrue(budget.residentRatio() > 0.9);
+    assertThat(budget.residentRatio()).isNotNaN().isGreaterThan(0.9);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.record;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -71,7 +72,7 @@ class HostileBatchTest {
     RecordBatch batch = RecordBatch.at(Batches.sealed(bytes), 0);
 
     var refused = assertThrows(CorruptRecordException.class, batch::validate);
-    assertTrue(refused.getMessage().contains("unknown compression codec " + codec));
+    assertThat(refused.getMessage()).contains("unknown compression codec " + codec);
   }
 
   @Test
@@ -110,7 +111,7 @@ class HostileBatchTest {
     ByteBuffer bytes = Batches.batch(Compression.NONE, "a").put(BatchLayout.MAGIC, magic);
 
     var refused = assertThrows(CorruptRecordException.class, () -> RecordBatch.at(bytes, 0));
-    assertTrue(refused.getMessage().contains("magic " + magic));
+    assertThat(refused.getMessage()).contains("magic " + magic);
   }
 
   @ParameterizedTest
@@ -132,7 +133,7 @@ class HostileBatchTest {
 
     var refused =
         assertThrows(CorruptRecordException.class, () -> RecordBatch.at(bytes, 0).validate());
-    assertTrue(refused.getMessage().contains("batch at offset " + baseOffset));
+    assertThat(refused.getMessage()).contains("batch at offset " + baseOffset);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tidemark.internal.record;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -45,8 +46,9 @@ class RecordBatchPropertiesTest {
       int alone = RecordBatchBuilder.bytesOfOne(r.key(), r.value(), r.headers());
       int before = builder.estimatedBytesWith(alone);
       builder.append(r.timestamp(), r.key(), r.value(), r.headers());
-      assertTrue(builder.estimatedBytes() <= before);
-      assertTrue(before - builder.estimatedBytes() <= Varint.MAX_LONG_BYTES + Varint.MAX_INT_BYTES);
+      assertThat(builder.estimatedBytes()).isLessThanOrEqualTo(before);
+      assertThat(before - builder.estimatedBytes())
+          .isLessThanOrEqualTo(Varint.MAX_LONG_BYTES + Varint.MAX_INT_BYTES);
     }
     int estimated = builder.estimatedBytes();
 
@@ -111,7 +113,7 @@ class RecordBatchPropertiesTest {
     try {
       assertEquals(damaged.recordCount(), damaged.records(1 << 20).size());
     } catch (CorruptRecordException expected) {
-      assertTrue(expected.getMessage().startsWith("batch at offset 0: "));
+      assertThat(expected.getMessage()).startsWith("batch at offset 0: ");
     }
   }
 
@@ -131,7 +133,7 @@ class RecordBatchPropertiesTest {
     try {
       assertEquals(count, batch.records(1 << 20).size());
     } catch (CorruptRecordException expected) {
-      assertTrue(expected.getMessage().startsWith("batch at offset 0: "));
+      assertThat(expected.getMessage()).startsWith("batch at offset 0: ");
     }
   }
 

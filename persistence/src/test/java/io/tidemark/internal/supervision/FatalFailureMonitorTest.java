@@ -1,8 +1,8 @@
 package io.tidemark.internal.supervision;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.ManualTime;
@@ -57,7 +57,7 @@ class FatalFailureMonitorTest {
   void an_exception_at_its_start_counts_too() {
     spawn(ActorFailurePolicy.FAIL_NODE, Behaviors.setup(context -> bug()));
 
-    assertTrue(reason().endsWith("bug"));
+    assertThat(reason()).endsWith("bug");
   }
 
   @Test
@@ -75,7 +75,7 @@ class FatalFailureMonitorTest {
 
     actor.tell(FatalFailureMonitorTest::bug);
 
-    assertTrue(reason().endsWith("bug"));
+    assertThat(reason()).endsWith("bug");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tidemark.internal.retry;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -48,10 +49,10 @@ class RoundPacerTest {
     for (int i = 0; i < 1_000; i++) {
       round(100, 20 * MS);
       long waited = round(1, 20 * MS);
-      assertTrue(waited <= AdaptiveLinger.MAX_NANOS);
+      assertThat(waited).isLessThanOrEqualTo(AdaptiveLinger.MAX_NANOS);
       waits += waited > 0 ? 1 : 0;
     }
-    assertTrue(waits < 20, waits + " waits");
+    assertThat(waits).as(waits + " waits").isLessThan(20);
   }
 
   @Test

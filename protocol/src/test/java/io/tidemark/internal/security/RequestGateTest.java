@@ -1,5 +1,6 @@
 package io.tidemark.internal.security;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -74,7 +75,7 @@ class RequestGateTest {
     assertEquals(2, answers.size());
     assertEquals(2, count.answered());
     assertEquals(1, count.errors());
-    assertTrue(count.times().sumNanos() > 0);
+    assertThat(count.times().sumNanos()).isGreaterThan(0);
   }
 
   private Map<String, RequestStatistics> counts() {

@@ -1,8 +1,8 @@
 package io.tidemark.internal.backup;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
@@ -110,21 +110,21 @@ class BackupBeforeTopicDeletionTest extends QuietPort {
   @Test
   void a_backup_that_cannot_complete_refuses_the_deletion() {
     uploaded = 10;
-    assertTrue(deleteFor(21_000).contains("no backup has its last records"));
+    assertThat(deleteFor(21_000)).contains("no backup has its last records");
   }
 
   @Test
   void a_failing_upload_refuses_the_deletion_also_with_a_full_disk() {
     failure = "access denied";
     apply(new MetadataRecord.NodeChanged(1, NodeState.ACTIVE.with(NodeState.Disk.FULL)));
-    assertTrue(deleteFor(6_000).contains("access denied"));
+    assertThat(deleteFor(6_000)).contains("access denied");
   }
 
   @Test
   void a_topic_without_a_leader_is_refused_after_the_time_for_an_election() {
     lead(PartitionState.NO_LEADER);
     assertEquals("waits", deleteFor(4_000));
-    assertTrue(deleteFor(2_000).contains("'orders' is unavailable"));
+    assertThat(deleteFor(2_000)).contains("'orders' is unavailable");
   }
 
   @Test

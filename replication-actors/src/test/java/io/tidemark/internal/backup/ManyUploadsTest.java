@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -76,7 +77,7 @@ class ManyUploadsTest extends QuietPort {
             @Override
             public void put(String name, List<ByteBuffer> content) {
               String file = name.substring(folder.path().length());
-              assertTrue(file.length() <= 255, file);
+              assertThat(file.length()).as(file).isLessThanOrEqualTo(255);
               rewrittenBytes += ObjectName.parse(file).bytes();
               super.put(name, content);
             }
@@ -142,7 +143,7 @@ class ManyUploadsTest extends QuietPort {
 
   private BackupCheck finish(BackupVerification check) {
     while (!check.step(counted, ObjectPrefetcher.Threads.NONE)) {
-      assertTrue(check.result().objects() <= 2 * log.endOffset());
+      assertThat(check.result().objects()).isLessThanOrEqualTo(2 * log.endOffset());
     }
     return check.result();
   }
@@ -172,8 +173,9 @@ class ManyUploadsTest extends QuietPort {
     assertEquals(100_000, restored.endOffset());
     assertEquals(log.epochs(), restored.epochs());
     assertEquals(List.of(), check.problems());
-    assertTrue(
-        toRestore <= 200 && requests.get() <= 200 && rewrittenBytes <= 7 * uploadedBytes, counts);
+    assertThat(toRestore).as(counts).isLessThanOrEqualTo(200);
+    assertThat(requests.get()).as(counts).isLessThanOrEqualTo(200);
+    assertThat(rewrittenBytes).as(counts).isLessThanOrEqualTo(7 * uploadedBytes);
   }
 
   @Test

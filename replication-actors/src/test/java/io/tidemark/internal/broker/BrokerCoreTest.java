@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -141,7 +142,7 @@ class BrokerCoreTest {
 
     give(new BrokerInput.DiskChecked(6_050 * MS, false, 1 << 30));
 
-    assertTrue(effects.toString().contains("hangs: a write or flush has not ended for 5000 ms"));
+    assertThat(effects.toString()).contains("hangs: a write or flush has not ended for 5000 ms");
   }
 
   @Test
@@ -149,11 +150,11 @@ class BrokerCoreTest {
     give(new BrokerInput.DiskChecked(20 * MS, false, 1 << 30));
     give(new ReplicaNotice.DiskIsSlow());
     give(new BrokerInput.DiskChecked(150 * MS, false, 1 << 30));
-    assertFalse(effects.toString().contains("is slow"));
+    assertThat(effects.toString()).doesNotContain("is slow");
 
     give(new ReplicaNotice.DiskIsSlow());
     give(new BrokerInput.DiskChecked(0, false, 1 << 30));
-    assertTrue(effects.toString().contains("is slow"));
+    assertThat(effects.toString()).contains("is slow");
   }
 
   private List<PartitionId> views() {
@@ -191,7 +192,7 @@ class BrokerCoreTest {
     assertEquals("a bit flipped", core.failureOf(BAD));
     assertNull(core.failureOf(GOOD));
     passTo(3_000);
-    assertTrue(asked(Heartbeat.class).size() > 1);
+    assertThat(asked(Heartbeat.class).size()).isGreaterThan(1);
     assertEquals(List.of(), asked(RegisterBroker.class));
   }
 
@@ -221,7 +222,7 @@ class BrokerCoreTest {
       }
     }
 
-    assertTrue(tries >= 12 && tries <= 16, "tries: " + tries);
+    assertThat(tries).as("tries: " + tries).isGreaterThanOrEqualTo(12).isLessThanOrEqualTo(16);
     assertEquals(1, effects.stream().filter(BrokerEffect.Report.class::isInstance).count());
     assertEquals(1, asked(ReportReplicas.class).size());
   }
@@ -236,7 +237,8 @@ class BrokerCoreTest {
     apply(led(BAD, 3, List.of()));
     passTo(3_000);
     assertEquals(List.of(), views());
-    assertTrue(effects.stream().filter(new BrokerEffect.EraseLog(BAD)::equals).count() > 1);
+    assertThat(effects.stream().filter(new BrokerEffect.EraseLog(BAD)::equals).count())
+        .isGreaterThan(1);
 
     give(new BrokerInput.ReplicaErased(BAD));
     passTo(4_100);
@@ -328,11 +330,11 @@ class BrokerCoreTest {
             .filter(it -> !it.equals(BrokerEffect.Report.logOnly("2 of 2 nodes are running")))
             .toList();
     assertEquals(4, repair.size(), repair.toString());
-    assertTrue(
-        ((BrokerEffect.Report) repair.get(0)).message().contains("partition 0 of topic 'orders'"));
+    assertThat(((BrokerEffect.Report) repair.get(0)).message())
+        .contains("partition 0 of topic 'orders'");
     assertEquals(new BrokerEffect.QuarantineLog(BAD), repair.get(2));
-    assertTrue(
-        ((BrokerEffect.Report) repair.get(3)).message().contains("partition 0 of topic 'orders'"));
+    assertThat(((BrokerEffect.Report) repair.get(3)).message())
+        .contains("partition 0 of topic 'orders'");
     assertEquals(BAD, views().get(views().size() - 1));
   }
 
@@ -370,7 +372,7 @@ class BrokerCoreTest {
     assertEquals(
         new ReportReplicas(SELF, 0, List.of(), List.of(), List.of(BAD)),
         asked(ReportReplicas.class).get(0));
-    assertTrue(reports > 1);
+    assertThat(reports).isGreaterThan(1);
     apply(led(BAD, 3, List.of()));
     passTo(9_000);
 

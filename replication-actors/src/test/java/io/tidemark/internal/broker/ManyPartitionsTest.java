@@ -1,7 +1,7 @@
 package io.tidemark.internal.broker;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
@@ -60,9 +60,9 @@ class ManyPartitionsTest {
   }
 
   private static void assertGrowsAtMost(double factor, ToLongFunction<Story> count) {
-    assertTrue(
-        count.applyAsLong(large) <= factor * count.applyAsLong(small),
-        () -> "with 1,000: %s; with 10,000: %s".formatted(small, large));
+    assertThat((double) count.applyAsLong(large))
+        .as(() -> "with 1,000: %s; with 10,000: %s".formatted(small, large))
+        .isLessThanOrEqualTo(factor * count.applyAsLong(small));
   }
 
   @Test
@@ -79,7 +79,7 @@ class ManyPartitionsTest {
 
   @Test
   void a_node_returns_to_10000_isrs_with_far_fewer_requests_to_the_controller() {
-    assertTrue(large.restart().controllerRequests() < 2_500, large::toString);
+    assertThat(large.restart().controllerRequests()).as(large::toString).isLessThan(2_500);
   }
 
   @Test

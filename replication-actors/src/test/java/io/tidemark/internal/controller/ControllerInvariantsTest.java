@@ -1,6 +1,7 @@
 package io.tidemark.internal.controller;
 
 import static io.tidemark.internal.controller.ControllerFixture.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -173,10 +174,16 @@ class ControllerInvariantsTest {
       if (old == null || old.equals(state)) {
         return;
       }
-      assertTrue(state.partitionEpoch() > old.partitionEpoch(), "partition epoch: " + state);
-      assertTrue(state.leaderEpoch() >= old.leaderEpoch(), "leader epoch: " + state);
+      assertThat(state.partitionEpoch())
+          .as("partition epoch: " + state)
+          .isGreaterThan(old.partitionEpoch());
+      assertThat(state.leaderEpoch())
+          .as("leader epoch: " + state)
+          .isGreaterThanOrEqualTo(old.leaderEpoch());
       if (state.leader() != old.leader()) {
-        assertTrue(state.leaderEpoch() > old.leaderEpoch(), "leader in an old epoch: " + state);
+        assertThat(state.leaderEpoch())
+            .as("leader in an old epoch: " + state)
+            .isGreaterThan(old.leaderEpoch());
       }
       if (state.recovering() && !old.recovering()) {
         assertTrue(topic.config().uncleanLeaderElection(), "unclean without leave: " + state);

@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.HashMap;
@@ -42,7 +42,9 @@ final class ReplicaLogOracle {
     Set<Integer> complete = new HashSet<>(state.isr());
     complete.addAll(state.elr());
     for (int member : complete) {
-      assertTrue(end(member) >= trueHighWatermark, member + " lacks committed records: " + state);
+      assertThat(end(member))
+          .as(member + " lacks committed records: " + state)
+          .isGreaterThanOrEqualTo(trueHighWatermark);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -32,9 +33,9 @@ class UnregisterBrokerTest {
 
   @Test
   void a_broker_stays_until_its_session_has_ended() {
-    assertTrue(cluster.message(request).contains("may still run"));
+    assertThat(cluster.message(request)).contains("may still run");
     cluster.die(2);
-    assertTrue(cluster.message(request).contains("may still run"));
+    assertThat(cluster.message(request)).contains("may still run");
   }
 
   @Test
@@ -42,6 +43,6 @@ class UnregisterBrokerTest {
     cluster.create("orders", 2, Map.of());
     stopForLong();
 
-    assertTrue(cluster.message(request).contains("partition 0 of topic 'orders'"));
+    assertThat(cluster.message(request)).contains("partition 0 of topic 'orders'");
   }
 }

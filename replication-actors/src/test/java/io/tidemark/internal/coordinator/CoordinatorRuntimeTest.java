@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -212,7 +213,9 @@ class CoordinatorRuntimeTest {
     add(1);
 
     assertEquals(new Sum(ErrorCode.NONE, 51), answers.get(50));
-    assertTrue(replica.largestBatch() <= 200, replica.largestBatch() + " bytes");
+    assertThat(replica.largestBatch())
+        .as(replica.largestBatch() + " bytes")
+        .isLessThanOrEqualTo(200);
   }
 
   @Test

@@ -1,8 +1,8 @@
 package io.tidemark.internal.metadata;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acl;
 import io.tidemark.internal.controller.topic.NewPartitions;
@@ -129,7 +129,7 @@ class MetadataRecordCodecTest {
   void a_record_is_encoded_with_its_kind_name_instead_of_its_class_name() {
     String text =
         new String(MetadataRecordCodec.encode(ONE_OF_EACH.get(2)), StandardCharsets.ISO_8859_1);
-    assertTrue(text.contains("broker-fenced"));
+    assertThat(text).contains("broker-fenced");
   }
 
   @Test
@@ -146,27 +146,28 @@ class MetadataRecordCodecTest {
     int size =
         MetadataRecordCodec.encode(new PartitionChanged(new PartitionId(ID, 999), large)).length;
     int overheadOfARecord = 16;
-    assertTrue(
-        NewPartitions.MAX_PARTITIONS_IN_ALL * (size + overheadOfARecord) < 2 << 20, "size " + size);
+    assertThat(NewPartitions.MAX_PARTITIONS_IN_ALL * (size + overheadOfARecord))
+        .as("size " + size)
+        .isLessThan(2 << 20);
   }
 
   @Test
   void a_newer_version_is_rejected_with_an_error_that_names_it() {
     byte[] bytes = MetadataRecordCodec.encode(new ProducerIdsGiven(1));
     bytes[0] = 2;
-    assertTrue(refusal(bytes).contains("version 2, but this release reads versions up to 1"));
+    assertThat(refusal(bytes)).contains("version 2, but this release reads versions up to 1");
   }
 
   @Test
   void bytes_that_are_not_a_record_are_rejected() {
     byte[] whole = MetadataRecordCodec.encode(ONE_OF_EACH.get(1));
-    assertTrue(refusal(new byte[0]).contains("empty"));
+    assertThat(refusal(new byte[0])).contains("empty");
     for (int length = 1; length < whole.length; length++) {
-      assertTrue(refusal(Arrays.copyOf(whole, length)).contains("not a metadata record"));
+      assertThat(refusal(Arrays.copyOf(whole, length))).contains("not a metadata record");
     }
-    assertTrue(refusal(Arrays.copyOf(whole, whole.length + 1)).contains("not a metadata record"));
+    assertThat(refusal(Arrays.copyOf(whole, whole.length + 1))).contains("not a metadata record");
     byte cborNull = (byte) 0xf6;
-    assertTrue(refusal(new byte[] {1, cborNull}).contains("not a metadata record"));
+    assertThat(refusal(new byte[] {1, cborNull})).contains("not a metadata record");
   }
 
   private static String refusal(byte[] bytes) {

@@ -6,6 +6,7 @@ import static io.tidemark.internal.quorum.LoneMember.knewLeader;
 import static io.tidemark.internal.quorum.LoneMember.records;
 import static io.tidemark.internal.quorum.LoneMember.request;
 import static io.tidemark.internal.quorum.LoneMember.votedFor;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -176,7 +177,7 @@ class EpochLimitsTest {
     simulation.restart(hit);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
     simulation.run(5_000);
-    assertTrue(simulation.leader().core.epoch() < 100);
+    assertThat(simulation.leader().core.epoch()).isLessThan(100);
 
     simulation.crash(hit);
     repair(simulation, hit);
@@ -189,7 +190,9 @@ class EpochLimitsTest {
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
     simulation.append(simulation.leader());
     simulation.run(3_000);
-    assertTrue(simulation.invariants().committedRecords() > before, "two of three go on");
+    assertThat(simulation.invariants().committedRecords())
+        .as("two of three go on")
+        .isGreaterThan(before);
   }
 
   @Test

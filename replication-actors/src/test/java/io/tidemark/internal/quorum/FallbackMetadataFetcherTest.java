@@ -1,8 +1,8 @@
 package io.tidemark.internal.quorum;
 
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.FetchRequest;
@@ -68,7 +68,7 @@ class FallbackMetadataFetcherTest {
 
   @Test
   void a_leader_whose_answers_always_take_2_s_is_still_read() {
-    assertTrue(answerAfter(2_000, 30_000) >= 10);
+    assertThat(answerAfter(2_000, 30_000)).isGreaterThanOrEqualTo(10);
   }
 
   @Test

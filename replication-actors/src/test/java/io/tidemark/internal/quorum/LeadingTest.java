@@ -4,6 +4,7 @@ import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
 import static io.tidemark.internal.quorum.LoneMember.records;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -160,8 +161,8 @@ class LeadingTest {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3), records(5, 0, 5, 4));
     FetchResponse diverging = FetchResponse.of(2, 0, 3, 5).divergingAt(4, 2);
     member.give(new QuorumInput.Answered(1, diverging));
-    assertTrue(
-        member.only(QuorumEffect.Fatal.class).message().contains("committed up to offset 4"));
+    assertThat(member.only(QuorumEffect.Fatal.class).message())
+        .contains("committed up to offset 4");
     assertEquals(0, member.replica(Persist.class).size());
     assertEquals(0, member.pass(10_000).replica(Persist.class).size());
   }

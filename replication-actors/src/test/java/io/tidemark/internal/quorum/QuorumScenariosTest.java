@@ -3,6 +3,7 @@ package io.tidemark.internal.quorum;
 import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
 import static io.tidemark.internal.quorum.LoneMember.request;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -93,7 +94,7 @@ class QuorumScenariosTest {
       simulation.restart(id);
     }
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
-    assertTrue(simulation.leader().core.epoch() > epoch);
+    assertThat(simulation.leader().core.epoch()).isGreaterThan(epoch);
   }
 
   @Test
@@ -180,7 +181,7 @@ class QuorumScenariosTest {
         late++;
       }
     }
-    assertTrue(late <= 3, late + " of 50 were late");
+    assertThat(late).as(late + " of 50 were late").isLessThanOrEqualTo(3);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tidemark.internal.quorum;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.quorum.QuorumSimulation.Node;
@@ -39,8 +40,10 @@ class QuorumSimulationTest {
     for (long seed = FIRST; seed < FIRST + RUNS; seed++) {
       simulate(seed, 3);
     }
-    assertTrue(snapshotsLoaded > RUNS / 10, snapshotsLoaded + " snapshots were loaded");
-    assertTrue(votersChanged > RUNS / 10, votersChanged + " voters changed");
+    assertThat(snapshotsLoaded)
+        .as(snapshotsLoaded + " snapshots were loaded")
+        .isGreaterThan(RUNS / 10);
+    assertThat(votersChanged).as(votersChanged + " voters changed").isGreaterThan(RUNS / 10);
   }
 
   @Test
@@ -127,11 +130,11 @@ class QuorumSimulationTest {
     int before = simulation.invariants().committedRecords();
     simulation.append(simulation.leader());
     simulation.run(2_000);
-    assertTrue(simulation.invariants().committedRecords() > before, "no progress");
+    assertThat(simulation.invariants().committedRecords()).as("no progress").isGreaterThan(before);
     for (Node node : simulation.nodes()) {
-      assertTrue(
-          node.core.highWatermark() == simulation.invariants().committedRecords(),
-          "member " + node.id + " did not catch up");
+      assertThat(node.core.highWatermark())
+          .as("member " + node.id + " did not catch up")
+          .isEqualTo(simulation.invariants().committedRecords());
     }
   }
 }

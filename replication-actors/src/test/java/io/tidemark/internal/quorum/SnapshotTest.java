@@ -4,6 +4,7 @@ import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
 import static io.tidemark.internal.quorum.LoneMember.records;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -162,11 +163,8 @@ class SnapshotTest {
 
     answered(member, rest(3, 0));
 
-    assertTrue(
-        member
-            .only(QuorumEffect.Fatal.class)
-            .message()
-            .contains("this log is committed up to offset 5"));
+    assertThat(member.only(QuorumEffect.Fatal.class).message())
+        .contains("this log is committed up to offset 5");
   }
 
   @Test
@@ -372,7 +370,9 @@ class SnapshotTest {
     simulation.run(1_000);
     for (Node node : simulation.nodes()) {
       if (node.isUp()) {
-        assertTrue(node.disk.state().startOffset() > 10, "member " + node.id + " gives space back");
+        assertThat(node.disk.state().startOffset())
+            .as("member " + node.id + " gives space back")
+            .isGreaterThan(10);
       }
     }
 

@@ -3,6 +3,7 @@ package io.tidemark.internal.replica;
 import static io.tidemark.internal.replica.ScenarioBatches.batch;
 import static io.tidemark.internal.replica.ScenarioBatches.batchOf;
 import static io.tidemark.internal.replica.ScenarioBatches.stored;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -141,7 +142,11 @@ class ActorTrapsTest {
 
   private void lead(int epoch, Integer... isr) {
     tell(SELF, epoch, isr);
-    awaitDescribed(it -> assertTrue(it.leader() && it.leaderEpoch() == epoch, it::toString));
+    awaitDescribed(
+        it -> {
+          assertThat(it.leader()).as(it::toString).isTrue();
+          assertThat(it.leaderEpoch()).as(it::toString).isEqualTo(epoch);
+        });
   }
 
   private interface Check {

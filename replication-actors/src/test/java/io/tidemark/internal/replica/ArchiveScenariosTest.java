@@ -7,6 +7,7 @@ import static io.tidemark.internal.replica.ArchivedPartition.tiered;
 import static io.tidemark.internal.replica.CompactedPartition.builder;
 import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
 import static io.tidemark.internal.replica.CompactedPartition.marker;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -233,7 +234,7 @@ class ArchiveScenariosTest {
 
     assertEquals(ErrorCode.NONE, scenario.deletion(deletion).error());
     assertEquals(1, partition.log(1).localStartOffset());
-    assertTrue(scenario.replica(1).warnings.toString().contains("deleted before their upload"));
+    assertThat(scenario.replica(1).warnings.toString()).contains("deleted before their upload");
   }
 
   @Test
@@ -332,12 +333,8 @@ class ArchiveScenariosTest {
 
     lead(1, 2, 1);
     writeAndUpload("b");
-    assertTrue(
-        scenario
-            .replica(1)
-            .core
-            .archiveFailure()
-            .contains("below offset 1 were only in the store"));
+    assertThat(scenario.replica(1).core.archiveFailure())
+        .contains("below offset 1 were only in the store");
     assertEquals(1, partition.log(1).localStartOffset());
     scenario.deleteBefore(1, 1);
     writeAndUpload("c");

@@ -6,8 +6,8 @@ import static io.tidemark.internal.replica.CompactedPartition.TINY;
 import static io.tidemark.internal.replica.CompactedPartition.builder;
 import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
 import static io.tidemark.internal.replica.CompactedPartition.marker;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
@@ -112,7 +112,7 @@ class CleanedLogReplicationTest {
     scenario.heal(B);
     catchUp();
 
-    assertFalse(partition.records(B).contains("kept"));
+    assertThat(partition.records(B)).doesNotContain("kept");
     assertEquals(partition.records(A), partition.records(B));
   }
 
@@ -276,7 +276,7 @@ class CleanedLogReplicationTest {
     scenario.holdDisks();
 
     for (int writes = 0; scenario.state().isr().size() < 2; writes++) {
-      assertTrue(writes < 100, "the copy never ends");
+      assertThat(writes).as("the copy never ends").isLessThan(100);
       scenario.produce(A, Acks.LEADER, builder("k0=" + writes).build(0, -1));
       for (int i = 0; i < 3; i++) {
         scenario.pass(30);

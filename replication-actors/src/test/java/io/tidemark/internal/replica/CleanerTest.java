@@ -7,6 +7,7 @@ import static io.tidemark.internal.replica.CompactedPartition.builder;
 import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
 import static io.tidemark.internal.replica.CompactedPartition.marker;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -71,7 +72,7 @@ class CleanerTest {
     assertEquals("2:a=2 3:c=1 4:b=", partition.records(1));
     assertEquals(before - partition.log(1).liveBytes(), response.freedBytes());
     assertEquals(partition.log(1).liveBytes(), response.remainingBytes());
-    assertTrue(response.freedBytes() > 0);
+    assertThat(response.freedBytes()).isGreaterThan(0);
   }
 
   @Test
@@ -219,7 +220,7 @@ class CleanerTest {
           partition.scenario.fetch(
               1, FetchRequest.reader(ReplicaScenario.PARTITION, -1, from, 0, 1));
 
-      assertTrue(read.get(0).baseOffset() <= from);
+      assertThat(read.get(0).baseOffset()).isLessThanOrEqualTo(from);
       assertEquals(
           1,
           read.stream()
@@ -315,7 +316,7 @@ class CleanerTest {
       partition.scenario.pump();
     }
 
-    assertTrue(partition.log(1).endOffset() > 22);
+    assertThat(partition.log(1).endOffset()).isGreaterThan(22);
     assertEquals(partition.log(1).endOffset() - 10, partition.records(1).split(" ").length);
   }
 
@@ -371,7 +372,7 @@ class CleanerTest {
 
     partition.compact(1);
 
-    assertTrue(partition.records(1).startsWith("80:k0=80 81:k1=81 "));
+    assertThat(partition.records(1)).startsWith("80:k0=80 81:k1=81 ");
     assertEquals(80, partition.records(1).split(" ").length);
     assertEquals(1, partition.status(1).passes());
   }
@@ -384,7 +385,7 @@ class CleanerTest {
             .build(0, -1));
 
     assertEquals("58:k0=58 59:k1=59", partition.records(1));
-    assertTrue(partition.status(1).passes() > 5);
+    assertThat(partition.status(1).passes()).isGreaterThan(5);
   }
 
   @Test

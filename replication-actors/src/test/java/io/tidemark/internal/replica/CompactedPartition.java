@@ -1,6 +1,7 @@
 package io.tidemark.internal.replica;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -139,7 +140,7 @@ public final class CompactedPartition {
   /** Advances by one message, write or step of the cleaner at a time. */
   public void runUntil(java.util.function.BooleanSupplier condition) {
     for (int steps = 0; !condition.getAsBoolean(); steps++) {
-      assertTrue(steps < 100_000, "it did not happen");
+      assertThat(steps).as("it did not happen").isLessThan(100_000);
       if (!stepOnce()) {
         scenario.pass(5);
       }

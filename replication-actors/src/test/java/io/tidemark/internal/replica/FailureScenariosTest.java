@@ -1,8 +1,8 @@
 package io.tidemark.internal.replica;
 
 import static io.tidemark.internal.replica.ScenarioBatches.stored;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogState;
@@ -28,8 +28,8 @@ class FailureScenariosTest {
 
   private static void assertEpochsWithin(LogState log) {
     for (LeaderEpochs.Entry entry : log.epochs().entries()) {
-      assertTrue(entry.startOffset() >= log.startOffset(), log::toString);
-      assertTrue(entry.startOffset() <= log.endOffset(), log::toString);
+      assertThat(entry.startOffset()).as(log::toString).isGreaterThanOrEqualTo(log.startOffset());
+      assertThat(entry.startOffset()).as(log::toString).isLessThanOrEqualTo(log.endOffset());
     }
   }
 

@@ -1,8 +1,8 @@
 package io.tidemark.internal.replica;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
@@ -50,7 +50,7 @@ class LateProposalTest {
     scenario.accept(late);
 
     assertEquals(List.of(A, B), scenario.state().isr());
-    assertTrue(b.end() >= a.highWatermark());
+    assertThat(b.end()).isGreaterThanOrEqualTo(a.highWatermark());
   }
 
   @Test

@@ -4,6 +4,7 @@ import static io.tidemark.internal.replica.ScenarioBatches.appended;
 import static io.tidemark.internal.replica.ScenarioBatches.batchOf;
 import static io.tidemark.internal.replica.ScenarioBatches.numbered;
 import static io.tidemark.internal.replica.ScenarioBatches.records;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -180,7 +181,7 @@ class LogScenariosTest {
     scenario.settle();
 
     assertEquals(8, b.end());
-    assertTrue(b.warnings.toString().contains("4 records below the high watermark are lost"));
+    assertThat(b.warnings.toString()).contains("4 records below the high watermark are lost");
     scenario.produce(A, Acks.LEADER, "goes on");
     scenario.settle();
     assertEquals(a.log(), b.log());

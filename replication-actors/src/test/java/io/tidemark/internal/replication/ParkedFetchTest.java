@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -57,8 +58,8 @@ class ParkedFetchTest {
   @Test
   void an_idle_partition_has_one_fetch_in_five_minutes_and_no_other_deadline() {
     long soonest = scenario.now() + 120_000 * ReplicaScenario.MS;
-    assertTrue(scenario.replica(LEADER).core.nextDeadline(scenario.now()) > soonest);
-    assertTrue(scenario.replica(FOLLOWER).core.nextDeadline(scenario.now()) > soonest);
+    assertThat(scenario.replica(LEADER).core.nextDeadline(scenario.now())).isGreaterThan(soonest);
+    assertThat(scenario.replica(FOLLOWER).core.nextDeadline(scenario.now())).isGreaterThan(soonest);
 
     passSeconds(3_600);
 

@@ -1,9 +1,9 @@
 package io.tidemark.internal.replication;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
@@ -69,7 +69,7 @@ class SlowFollowerScenariosTest {
 
     assertEquals(ErrorCode.NONE, scenario.errorOf(token));
     assertEquals(Set.of(A, B), isr());
-    assertTrue(scenario.replica(A).warnings.get(0).contains("slow-follower-time-max"));
+    assertThat(scenario.replica(A).warnings.get(0)).contains("slow-follower-time-max");
   }
 
   @Test

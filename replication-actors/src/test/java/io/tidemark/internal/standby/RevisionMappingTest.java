@@ -1,7 +1,7 @@
 package io.tidemark.internal.standby;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.List;
@@ -26,7 +26,7 @@ class RevisionMappingTest {
   }
 
   private static void assertLeapsOver(RevisionMapping lost, RevisionMapping next) {
-    assertTrue(next.base() > lost.base() + 500_000, next + " after " + lost);
+    assertThat(next.base()).as(next + " after " + lost).isGreaterThan(lost.base() + 500_000);
   }
 
   @Test
@@ -47,7 +47,7 @@ class RevisionMappingTest {
 
     assertLeapsOver(first, second);
     assertLeapsOver(second, third);
-    assertTrue(third.base() < 1L << 53, "JavaScript's numbers hold them");
+    assertThat(third.base()).as("JavaScript's numbers hold them").isLessThan(1L << 53);
   }
 
   @ParameterizedTest

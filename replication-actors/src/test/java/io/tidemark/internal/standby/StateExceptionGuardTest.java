@@ -1,9 +1,9 @@
 package io.tidemark.internal.standby;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.AgreedTime;
@@ -245,12 +245,12 @@ class StateExceptionGuardTest {
   void an_idle_session_keeps_a_large_reply_only_until_it_is_acknowledged() {
     call(Kind.COMMANDS, "x".repeat(20_000));
     call(Kind.COMMANDS);
-    assertTrue(host.checkpoint().remaining() > 20_000);
+    assertThat(host.checkpoint().remaining()).isGreaterThan(20_000);
 
     acknowledged = 1;
     call(Kind.COMMANDS);
 
-    assertTrue(host.checkpoint().remaining() < 1_000);
+    assertThat(host.checkpoint().remaining()).isLessThan(1_000);
     assertEquals(List.of("a"), replies(Kind.COMMANDS, "a"));
   }
 }

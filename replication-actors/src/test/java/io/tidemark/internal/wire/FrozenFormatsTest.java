@@ -1,5 +1,6 @@
 package io.tidemark.internal.wire;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
@@ -129,7 +130,7 @@ class FrozenFormatsTest {
       write();
     }
     List<String> lines = Files.readAllLines(FILE);
-    assertTrue(lines.size() > 40, lines.size() + " lines");
+    assertThat(lines.size()).as(lines.size() + " lines").isGreaterThan(40);
     for (String line : lines) {
       String[] parts = line.split(" ", 4);
 

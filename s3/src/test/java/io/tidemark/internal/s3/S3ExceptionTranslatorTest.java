@@ -1,6 +1,7 @@
 package io.tidemark.internal.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -56,7 +57,7 @@ class S3ExceptionTranslatorTest {
       ObjectStoreException error =
           assertThrows(ObjectStoreException.class, () -> store.get("a", position, 100));
 
-      assertTrue(error.getMessage().startsWith("cannot read s3://shop/backups/a: "));
+      assertThat(error.getMessage()).startsWith("cannot read s3://shop/backups/a: ");
       assertTrue(error.getMessage().contains(text), error::getMessage);
       assertFalse(error.isLost());
     }

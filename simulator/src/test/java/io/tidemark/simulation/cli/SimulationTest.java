@@ -1,5 +1,6 @@
 package io.tidemark.simulation.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -71,7 +72,8 @@ class SimulationTest {
         seed++) {
       isWell(run(seed, profile, Mutant.NONE, coverage));
     }
-    counters.forEach(it -> assertTrue(coverage.counts().get(it) > 0, "never came: " + it));
+    counters.forEach(
+        it -> assertThat(coverage.counts().get(it)).as("never came: " + it).isGreaterThan(0));
   }
 
   @TestFactory
@@ -130,7 +132,9 @@ class SimulationTest {
 
     FaultShrinker.Shrunk shrunk = new FaultShrinker(options, found.seed()).shrink();
 
-    assertTrue(shrunk.faults().size() < found.plan().size(), shrunk.faults().toString());
+    assertThat(shrunk.faults().size())
+        .as(shrunk.faults().toString())
+        .isLessThan(found.plan().size());
     SimulationResult replayed =
         SimulationResult.of(found.seed(), options, new TreeSet<>(shrunk.faults())::contains, null);
     assertEquals(found.violation().invariant(), replayed.violation().invariant());
@@ -236,8 +240,8 @@ class SimulationTest {
 
     assertTrue(well.startsWith("{\"seeds\":20,\"violations\":0,"), well);
     assertTrue(found.contains("VIOLATION in seed"), found);
-    assertTrue(output(2, "groups", "--mutant", "none-such").contains("assign-before-revoke"));
-    assertTrue(output(2, "groups", "--replay", "1").contains("--replay"));
+    assertThat(output(2, "groups", "--mutant", "none-such")).contains("assign-before-revoke");
+    assertThat(output(2, "groups", "--replay", "1")).contains("--replay");
   }
 
   /** What the command prints, to either stream. */

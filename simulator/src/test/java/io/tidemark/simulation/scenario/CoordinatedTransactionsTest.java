@@ -2,6 +2,7 @@ package io.tidemark.simulation.scenario;
 
 import static io.tidemark.simulation.scenario.TransactionScenario.GROUP;
 import static io.tidemark.simulation.scenario.TransactionScenario.TIMEOUT_MS;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -194,8 +195,8 @@ class CoordinatedTransactionsTest {
       s.ask(s.offset("other", "", 0, i));
     }
     SimulatedNode coordinator = s.coordinator(TopicName.GROUPS);
-    assertTrue(
-        coordinator.log(s.sim.transactions.first(TopicName.GROUPS)).state().startOffset() > 10);
+    assertThat(coordinator.log(s.sim.transactions.first(TopicName.GROUPS)).state().startOffset())
+        .isGreaterThan(10);
 
     s.failOver(coordinator);
 

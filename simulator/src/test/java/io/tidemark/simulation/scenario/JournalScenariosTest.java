@@ -1,9 +1,9 @@
 package io.tidemark.simulation.scenario;
 
 import static io.tidemark.simulation.Simulation.MS;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.common.ErrorCode;
@@ -338,7 +338,7 @@ class JournalScenariosTest {
 
           assertEquals(8, await(other.recover(ID)));
 
-          assertTrue(pages.get() >= 4, "it has not started again");
+          assertThat(pages.get()).as("it has not started again").isGreaterThanOrEqualTo(4);
         });
   }
 
@@ -476,7 +476,8 @@ class JournalScenariosTest {
           for (int i = 0; i < 3; i++) {
             clean(node);
           }
-          assertTrue(node.log(partition).state().cleaning().range().tombstonesRemovedBelow() > 0);
+          assertThat(node.log(partition).state().cleaning().range().tombstonesRemovedBelow())
+              .isGreaterThan(0);
 
           node.crash();
           sim.journal.checkpoints.put(node.log(partition), old);

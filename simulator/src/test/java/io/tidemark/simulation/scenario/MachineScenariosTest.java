@@ -1,6 +1,7 @@
 package io.tidemark.simulation.scenario;
 
 import static io.tidemark.simulation.Simulation.MS;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -216,7 +217,7 @@ class MachineScenariosTest {
           caller.pausedUntil = Long.MAX_VALUE;
           dropHeld();
           addMany(sim.machines.newCaller('b', -1), 10);
-          assertTrue(statusOn(leader()).snapshots() > 0);
+          assertThat(statusOn(leader()).snapshots()).isGreaterThan(0);
 
           cleanAndRestartAll();
           caller.pausedUntil = 0;
@@ -281,7 +282,7 @@ class MachineScenariosTest {
     Call read = reader.read(Kind.READ, ID);
 
     assertEquals("a1,b1,a3,", await(command).reply);
-    assertTrue(await(read).reply.startsWith("a1,b1,"));
+    assertThat(await(read).reply).startsWith("a1,b1,");
     pass(6_000);
   }
 
@@ -454,7 +455,7 @@ class MachineScenariosTest {
       pass(30);
     }
 
-    assertTrue(empty.log(partition).state().cleaning().highWatermark() > 0);
+    assertThat(empty.log(partition).state().cleaning().highWatermark()).isGreaterThan(0);
   }
 
   @Test
@@ -469,8 +470,8 @@ class MachineScenariosTest {
           for (int i = 0; i < 3; i++) {
             clean(leader());
           }
-          assertTrue(
-              leader().log(partition).state().cleaning().range().tombstonesRemovedBelow() > 0);
+          assertThat(leader().log(partition).state().cleaning().range().tombstonesRemovedBelow())
+              .isGreaterThan(0);
 
           pass(20_000);
         });
@@ -486,7 +487,7 @@ class MachineScenariosTest {
     leader().crash();
     sim.machines.until(() -> committed().endsWith("fa2,"));
 
-    assertTrue(sim.now - started >= 500 * MS);
+    assertThat(sim.now - started).isGreaterThanOrEqualTo(500 * MS);
     sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
     cleanAndRestartAll();
     assertEquals("a1,a2,fa2,", committed());
@@ -538,14 +539,16 @@ class MachineScenariosTest {
     long started = sim.now;
     await(caller.command(ID, "start", " t 12000"));
     while (!hasFired()) {
-      assertTrue(sim.now - started < (allRestart ? 36_000 : 16_000) * MS, "the delay starts again");
+      assertThat(sim.now - started)
+          .as("the delay starts again")
+          .isLessThan((allRestart ? 36_000 : 16_000) * MS);
       if (allRestart) {
         restartAll();
       } else {
         restart(leader());
       }
     }
-    assertTrue(sim.now - started >= 12_000 * MS);
+    assertThat(sim.now - started).isGreaterThanOrEqualTo(12_000 * MS);
   }
 
   @Test
@@ -685,7 +688,7 @@ class MachineScenariosTest {
     sim.machines.until(() -> leader() != old);
     await(caller.command(ID, "new", ""));
     pass(1_000);
-    assertTrue(statusOn(old).problems().get(ID).contains("only version 2"));
+    assertThat(statusOn(old).problems().get(ID)).contains("only version 2");
     assertEquals(
         "a1,a2!,", await(sim.machines.newCaller('r', old.id).read(Kind.READ_LOCAL, ID)).reply);
 
@@ -745,14 +748,14 @@ class MachineScenariosTest {
     int epoch = state().leaderEpoch();
     long began = sim.now;
     assertEquals(ErrorCode.HANDLER_FAILED, await(caller.command(ID, "new", "")).error);
-    assertTrue(sim.now - began < 200 * MS);
+    assertThat(sim.now - began).isLessThan(200 * MS);
 
     follower().crash();
     await(caller.command(ID, "new", ""));
     began = sim.now;
 
     assertEquals(ErrorCode.HANDLER_FAILED, await(caller.command(ID, "new", "")).error);
-    assertTrue(sim.now - began < 200 * MS);
+    assertThat(sim.now - began).isLessThan(200 * MS);
     assertEquals(epoch, state().leaderEpoch());
   }
 
@@ -773,7 +776,7 @@ class MachineScenariosTest {
     Call read = sim.machines.newCaller('r', -1).read(Kind.READ, ID);
 
     assertEquals("a1,a3!,a4,", await(caller.command(ID, "add", "")).reply);
-    assertTrue(await(read).reply.startsWith("a1,a3!,"));
+    assertThat(await(read).reply).startsWith("a1,a3!,");
     await(caller.command("m1", "add", ""));
     assertLeaderStays();
     assertEquals(1, statusOn(replica(0)).unavailable());
@@ -807,10 +810,8 @@ class MachineScenariosTest {
   void the_version_rises_when_all_replicas_have_it_and_never_falls() {
     start();
     sim.nodes().subList(0, 2).forEach(this::upgrade);
-    assertTrue(
-        await(caller.command(ID, "guarded", ""))
-            .reply
-            .startsWith(CommandRecordingMachine.REJECTED));
+    assertThat(await(caller.command(ID, "guarded", "")).reply)
+        .startsWith(CommandRecordingMachine.REJECTED);
 
     upgrade(sim.node(3));
     assertEquals("a1,a3!,", await(caller.command(ID, "guarded", "")).reply);
@@ -851,10 +852,10 @@ class MachineScenariosTest {
     all.forEach(it -> it.ticks = 0);
 
     pass(5_000);
-    all.forEach(it -> assertTrue(it.ticks <= 6, it.ticks + " ticks"));
+    all.forEach(it -> assertThat(it.ticks).as(it.ticks + " ticks").isLessThanOrEqualTo(6));
 
     sim.machines.until(() -> committed().endsWith("fa2,"));
-    assertTrue(sim.now - due < 100 * MS);
+    assertThat(sim.now - due).isLessThan(100 * MS);
   }
 
   @Test

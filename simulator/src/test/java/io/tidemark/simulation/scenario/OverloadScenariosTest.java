@@ -1,10 +1,10 @@
 package io.tidemark.simulation.scenario;
 
 import static io.tidemark.simulation.Simulation.MS;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
@@ -98,7 +98,9 @@ class OverloadScenariosTest {
 
   private void assertAtLeast(long least, List<Call> calls, Predicate<Call> which) {
     long found = count(calls, which);
-    assertTrue(found >= least, "%s of %s; expected %s".formatted(found, calls.size(), least));
+    assertThat(found)
+        .as("%s of %s; expected %s".formatted(found, calls.size(), least))
+        .isGreaterThanOrEqualTo(least);
   }
 
   private SimulatedNode leader() {

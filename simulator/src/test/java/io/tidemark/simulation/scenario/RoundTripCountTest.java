@@ -2,7 +2,7 @@ package io.tidemark.simulation.scenario;
 
 import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.Simulation.US;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.client.internal.core.session.SessionCore;
 import io.tidemark.client.internal.core.session.SessionOperation;
@@ -189,7 +189,9 @@ class RoundTripCountTest {
   }
 
   private void assertMedianAtMost(double millis) {
-    assertTrue(percentileMs(50) <= millis, percentileMs(50) + " ms; expected at most " + millis);
+    assertThat(percentileMs(50))
+        .as(percentileMs(50) + " ms; expected at most " + millis)
+        .isLessThanOrEqualTo(millis);
   }
 
   @ParameterizedTest
@@ -202,7 +204,9 @@ class RoundTripCountTest {
       new Caller(i % 4).keepInFlight(256 / sessions);
     }
     measure(100 + 100L * flushMs);
-    assertTrue(latencies.size() / appends >= 200, latencies.size() / appends + " commands");
+    assertThat(latencies.size() / appends)
+        .as(latencies.size() / appends + " commands")
+        .isGreaterThanOrEqualTo(200);
   }
 
   @ParameterizedTest
@@ -245,7 +249,9 @@ class RoundTripCountTest {
     start(roundTripMs);
     new Caller(OUTSIDE).keepInFlight(1);
     measure(100 + 40L * roundTripMs);
-    assertTrue(percentileMs(99) <= 2 * roundTripMs + 1.35, percentileMs(99) + " ms");
+    assertThat(percentileMs(99))
+        .as(percentileMs(99) + " ms")
+        .isLessThanOrEqualTo(2 * roundTripMs + 1.35);
   }
 
   @ParameterizedTest
@@ -254,7 +260,9 @@ class RoundTripCountTest {
     start(0);
     long onLeader = timeOfPairs(new Caller(leader), kind);
     long onFollower = timeOfPairs(new Caller(leader % 3 + 1), kind);
-    assertTrue(onFollower <= 1.5 * onLeader, onFollower + " ns against " + onLeader);
+    assertThat((double) onFollower)
+        .as(onFollower + " ns against " + onLeader)
+        .isLessThanOrEqualTo(1.5 * onLeader);
   }
 
   /** A check would remove a busy follower, for which these reads do not wait. */
@@ -267,7 +275,7 @@ class RoundTripCountTest {
     timeOfPairs(new Caller(leader % 3 + 1), Kind.READ_LOCAL);
 
     long questions = sent.stream().filter(OffsetsForLeaderEpochRequest.class::isInstance).count();
-    assertTrue(questions == 0, questions + " questions");
+    assertThat(questions).as(questions + " questions").isEqualTo(0);
   }
 
   private long timeOfPairs(Caller caller, Kind kind) {

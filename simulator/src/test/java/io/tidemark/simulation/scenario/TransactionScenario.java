@@ -1,9 +1,9 @@
 package io.tidemark.simulation.scenario;
 
 import static io.tidemark.simulation.Simulation.MS;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
@@ -72,7 +72,7 @@ final class TransactionScenario {
   void until(BooleanSupplier condition) {
     long end = sim.now + 30_000 * MS;
     while (!condition.getAsBoolean()) {
-      assertTrue(sim.now < end, "it did not happen");
+      assertThat(sim.now).as("it did not happen").isLessThan(end);
       sim.step();
     }
   }

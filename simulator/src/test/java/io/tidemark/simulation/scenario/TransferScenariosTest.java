@@ -1,9 +1,9 @@
 package io.tidemark.simulation.scenario;
 
 import static io.tidemark.simulation.Simulation.MS;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryBudget;
@@ -120,7 +120,9 @@ class TransferScenariosTest {
     long commandAt = sim.now;
     sim.transfers.await(payment.then(Verb.RECEIPT));
 
-    assertTrue(sim.now - commandAt <= 1_000 * MS, (sim.now - commandAt) / MS + " ms longer");
+    assertThat(sim.now - commandAt)
+        .as((sim.now - commandAt) / MS + " ms longer")
+        .isLessThanOrEqualTo(1_000 * MS);
   }
 
   @Test
@@ -168,7 +170,7 @@ class TransferScenariosTest {
       assertRefused(restored, deliveries.get(deliveries.size() - 1));
     }
 
-    assertTrue(underWay >= 20, "work under way: " + underWay);
+    assertThat(underWay).as("work under way: " + underWay).isGreaterThanOrEqualTo(20);
     sim.transfers.atRest();
   }
 
@@ -229,7 +231,8 @@ class TransferScenariosTest {
       int leader = restored.invariants.image().partition(delivery.partition()).leader();
       restored.askReplica(0, leader, delivery, it -> errors.add(it.error()));
       restored.await("scenario", () -> errors.size() == before ? "no answer" : null);
-      assertTrue(!errors.contains(ErrorCode.NONE) && errors.size() < 1_000, errors.toString());
+      assertThat(errors).doesNotContain(ErrorCode.NONE);
+      assertThat(errors.size()).as(errors.toString()).isLessThan(1_000);
     }
   }
 

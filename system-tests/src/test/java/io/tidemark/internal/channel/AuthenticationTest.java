@@ -1,6 +1,7 @@
 package io.tidemark.internal.channel;
 
 import static io.tidemark.testkit.NumberedRecords.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -196,7 +197,7 @@ class AuthenticationTest {
     assertEquals(
         "closed: the other side speaks versions 3 to 4 of the protocol, and this side versions 1 to 2; upgrade Tidemark on this side",
         greet(older, PortKind.CLIENT, newer));
-    assertTrue(greet(newer, PortKind.CLIENT, older).endsWith("upgrade Tidemark on the other side"));
+    assertThat(greet(newer, PortKind.CLIENT, older)).endsWith("upgrade Tidemark on the other side");
   }
 
   @Test

@@ -1,7 +1,7 @@
 package io.tidemark.internal.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Path;
@@ -41,8 +41,8 @@ class AttackTest {
 
     assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
     JsonNode found = bench.json();
-    assertTrue(found.get("connections").intValue() > 3_000, found::toString);
-    assertTrue(found.get("allowedBatches").intValue() > 0, found::toString);
-    assertTrue(found.get("warnings").intValue() < 100, found::toString);
+    assertThat(found.get("connections").intValue()).as(found::toString).isGreaterThan(3_000);
+    assertThat(found.get("allowedBatches").intValue()).as(found::toString).isGreaterThan(0);
+    assertThat(found.get("warnings").intValue()).as(found::toString).isLessThan(100);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -23,12 +24,17 @@ class BenchTest {
 
     assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
     JsonNode found = bench.json();
-    assertTrue(found.get("recordsPerSecond").intValue() > 0, found::toString);
-    assertTrue(found.get("fsyncs").intValue() > 0, found::toString);
-    assertTrue(found.get("bytesPerRecord").doubleValue() > 100, found::toString);
+    assertThat(found.get("recordsPerSecond").intValue()).as(found::toString).isGreaterThan(0);
+    assertThat(found.get("fsyncs").intValue()).as(found::toString).isGreaterThan(0);
+    assertThat(found.get("bytesPerRecord").doubleValue())
+        .as(found::toString)
+        .isNotNaN()
+        .isGreaterThan(100);
     assertEquals(0, found.get("lost").intValue());
     assertEquals(0, found.get("duplicates").intValue());
-    assertTrue(bench.childrenSeen() >= 3, "children seen: " + bench.childrenSeen());
+    assertThat(bench.childrenSeen())
+        .as("children seen: " + bench.childrenSeen())
+        .isGreaterThanOrEqualTo(3);
     bench.assertNothingLeft();
   }
 
@@ -44,8 +50,8 @@ class BenchTest {
     assertTrue(faults.get(0).contains("'planted' is not linearizable"), bench::output);
     JsonNode found = bench.json();
     assertEquals("false", found.get("linearizable").toString());
-    assertTrue(found.get("commandsPerSecond").intValue() > 0, found::toString);
-    assertTrue(found.get("longestStallMs").intValue() > 0, found::toString);
+    assertThat(found.get("commandsPerSecond").intValue()).as(found::toString).isGreaterThan(0);
+    assertThat(found.get("longestStallMs").intValue()).as(found::toString).isGreaterThan(0);
     assertEquals(0, found.get("lost").intValue());
     assertEquals(0, found.get("duplicates").intValue());
     bench.assertNothingLeft();
@@ -58,7 +64,7 @@ class BenchTest {
 
     assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
     assertTrue(bench.json().has("transfersPerSecond"), bench::output);
-    assertTrue(bench.json().get("longestStallMs").intValue() > 0, bench::output);
+    assertThat(bench.json().get("longestStallMs").intValue()).as(bench::output).isGreaterThan(0);
     bench.assertNothingLeft();
   }
 
@@ -70,9 +76,11 @@ class BenchTest {
 
     assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
     JsonNode found = bench.json();
-    assertTrue(found.get("recordsPerSecond").intValue() > 0, found::toString);
+    assertThat(found.get("recordsPerSecond").intValue()).as(found::toString).isGreaterThan(0);
     assertEquals(0, found.get("lost").intValue());
-    assertTrue(bench.childrenSeen() >= 6, "children seen: " + bench.childrenSeen());
+    assertThat(bench.childrenSeen())
+        .as("children seen: " + bench.childrenSeen())
+        .isGreaterThanOrEqualTo(6);
     bench.assertNothingLeft();
   }
 
@@ -94,7 +102,10 @@ class BenchTest {
     CommandLineProcess bench =
         start("compaction --keys 100 --rate 500 --seconds 1 --warmup 0 --passes 1");
     assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
-    assertTrue(bench.json().get("largestLogMb").doubleValue() > 0, bench::output);
+    assertThat(bench.json().get("largestLogMb").doubleValue())
+        .as(bench::output)
+        .isNotNaN()
+        .isGreaterThan(0);
     bench.assertNothingLeft();
   }
 
@@ -130,8 +141,8 @@ class BenchTest {
             "a stall of")) {
       assertTrue(bench.output().contains("FAULT: " + fault), () -> bench.output() + bench.error());
     }
-    assertTrue(bench.json().get("longestStallMs").intValue() > 0, bench::output);
-    assertTrue(Files.readString(output.resolve("chaos.svg")).contains("<circle"));
+    assertThat(bench.json().get("longestStallMs").intValue()).as(bench::output).isGreaterThan(0);
+    assertThat(Files.readString(output.resolve("chaos.svg"))).contains("<circle");
     bench.assertNothingLeft();
   }
 
@@ -144,7 +155,9 @@ class BenchTest {
             "scale --partitions 150 --seconds 1 --warmup 0 --node-option=-Dtidemark.controller.session-timeout=20s");
 
     assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
-    assertTrue(bench.json().get("restartFetches").intValue() >= 150, bench::output);
+    assertThat(bench.json().get("restartFetches").intValue())
+        .as(bench::output)
+        .isGreaterThanOrEqualTo(150);
     assertEquals(0, bench.json().get("misplaced").intValue());
     bench.assertNothingLeft();
   }

@@ -38,7 +38,7 @@ class DemoTest {
     assertEquals(2_010, found.get("records").intValue());
     assertEquals(2_009, found.get("acked").intValue());
     assertEquals(2_009, found.get("read").intValue());
-    assertTrue(found.get("killedBroker").intValue() > 0);
+    assertThat(found.get("killedBroker").intValue()).isGreaterThan(0);
     assertTrue(demo.error().contains(input + ":2005: rejected"), demo::error);
     demo.assertNothingLeft();
   }
@@ -114,7 +114,9 @@ class DemoTest {
     demo.interrupt();
 
     assertNotEquals(0, demo.awaitExit());
-    assertTrue(demo.childrenSeen() >= 3, "children seen: " + demo.childrenSeen());
+    assertThat(demo.childrenSeen())
+        .as("children seen: " + demo.childrenSeen())
+        .isGreaterThanOrEqualTo(3);
     demo.assertNothingLeft();
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -39,7 +40,9 @@ class KillAllTest {
     assertEquals(0, found.get("killedBroker").intValue());
     assertTrue(found.get("isrRestored").booleanValue());
     assertTrue(found.get("replicasIdentical").booleanValue());
-    assertTrue(demo.childrenSeen() >= 3, "children seen: " + demo.childrenSeen());
+    assertThat(demo.childrenSeen())
+        .as("children seen: " + demo.childrenSeen())
+        .isGreaterThanOrEqualTo(3);
     demo.assertNothingLeft();
   }
 }

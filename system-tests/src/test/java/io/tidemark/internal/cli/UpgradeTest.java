@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -111,7 +112,11 @@ class UpgradeTest {
     for (String figure : List.of("lost", "duplicates", "failedRequests", "nodesEnded")) {
       assertEquals(0, found.get(figure).intValue(), found::toString);
     }
-    LOADS.forEach(it -> assertTrue(found.get(it + "Operations").intValue() > 0, found::toString));
+    LOADS.forEach(
+        it ->
+            assertThat(found.get(it + "Operations").intValue())
+                .as(found::toString)
+                .isGreaterThan(0));
     bench.assertNothingLeft();
   }
 

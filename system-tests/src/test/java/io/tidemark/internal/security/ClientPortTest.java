@@ -6,6 +6,7 @@ import static io.tidemark.common.Acl.Operation.WRITE;
 import static io.tidemark.common.Acl.Resource.GROUP;
 import static io.tidemark.common.Acl.Resource.TOPIC;
 import static io.tidemark.testkit.NumberedRecords.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -246,9 +247,11 @@ class ClientPortTest {
       await(producer.send(new ProducerRecord<>("limited", "k", value)));
     }
 
-    assertTrue(System.nanoTime() - before >= Duration.ofMillis(500).toNanos());
+    assertThat(System.nanoTime() - before).isGreaterThanOrEqualTo(Duration.ofMillis(500).toNanos());
     // A retry and the answer can cross, once for each record.
-    assertTrue(produces() - requests <= 6, () -> produces() - requests + " requests");
+    assertThat(produces() - requests)
+        .as(() -> produces() - requests + " requests")
+        .isLessThanOrEqualTo(6);
   }
 
   private static long produces() {

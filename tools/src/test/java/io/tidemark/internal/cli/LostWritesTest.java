@@ -1,6 +1,7 @@
 package io.tidemark.internal.cli;
 
 import static io.tidemark.testkit.NumberedRecords.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -156,7 +157,7 @@ class LostWritesTest {
   }
 
   private static long above(long earlier, long later) {
-    assertTrue(later > earlier, later + " follows " + earlier);
+    assertThat(later).as(later + " follows " + earlier).isGreaterThan(earlier);
     return later;
   }
 

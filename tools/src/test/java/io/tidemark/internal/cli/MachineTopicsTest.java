@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -177,11 +178,11 @@ class MachineTopicsTest {
       assertEquals(
           ErrorCode.OFFSET_OUT_OF_RANGE,
           assertThrows(MachineException.class, () -> events(set, records)).error());
-      assertTrue(
-          records.stream()
+      assertThat(
+              records.stream()
                   .flatMap(it -> set.eventOfIgnoringGaps(it.value(), it.headers()).stream())
-                  .count()
-              < 1_000);
+                  .count())
+          .isLessThan(1_000);
     }
   }
 
@@ -216,7 +217,7 @@ class MachineTopicsTest {
     assertEquals(0, run("remove-machine-type", "map.owners"));
 
     var again = ReplicatedMap.of(machines(), "owners", String.class);
-    assertTrue(join(again.putIfAbsent("k", "Cem")).orElseThrow() > revision);
+    assertThat(join(again.putIfAbsent("k", "Cem")).orElseThrow()).isGreaterThan(revision);
   }
 
   @Test

@@ -1,9 +1,9 @@
 package io.tidemark.bench.chaos.fault;
 
 import static java.util.stream.Collectors.toSet;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Random;
@@ -42,11 +42,11 @@ class FaultScheduleTest {
     for (FaultEpisode pair : pairs) {
       ChaosFault first = pair.faults().get(0);
       ChaosFault second = pair.faults().get(1);
-      assertTrue(
-          second.startMs() < second.endMs()
-              && second.endMs() <= first.endMs()
-              && (first.kind().part() != second.kind().part() || first.node() != second.node()),
-          pair + ", seed " + seed);
+      assertThat(second.startMs()).as(pair + ", seed " + seed).isLessThan(second.endMs());
+      assertThat(second.endMs()).as(pair + ", seed " + seed).isLessThanOrEqualTo(first.endMs());
+      assertThat(first.kind().part() != second.kind().part() || first.node() != second.node())
+          .as(pair + ", seed " + seed)
+          .isTrue();
     }
   }
 

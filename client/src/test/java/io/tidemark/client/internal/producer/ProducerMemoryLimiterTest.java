@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.producer;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -84,6 +85,6 @@ class ProducerMemoryLimiterTest {
     CompletableFuture.allOf(threads.toArray(CompletableFuture[]::new)).get(60, TimeUnit.SECONDS);
 
     assertEquals(0, memory.used());
-    assertTrue(most.get() <= 90, "at one time: " + most);
+    assertThat(most.get()).as("at one time: " + most).isLessThanOrEqualTo(90);
   }
 }

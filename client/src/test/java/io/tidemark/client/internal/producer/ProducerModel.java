@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.producer;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -179,7 +180,9 @@ public final class ProducerModel {
       return;
     }
     RecordBatch batch = RecordBatch.at(request.request().batches(), 0);
-    assertTrue(batch.sizeInBytes() <= MAX_BATCH_BYTES, "a batch of " + batch.sizeInBytes());
+    assertThat(batch.sizeInBytes())
+        .as("a batch of " + batch.sizeInBytes())
+        .isLessThanOrEqualTo(MAX_BATCH_BYTES);
     List<Long> tokens =
         batch.records().stream().map(Record::value).map(it -> it.getLong(it.position())).toList();
     ModelLog.Verdict verdict = log.append(batch, tokens);
@@ -314,7 +317,7 @@ public final class ProducerModel {
 
   private void settle(long token, int partition, boolean written) {
     Sent sent = unsettled.remove(token);
-    assertTrue(sent != null, () -> token + " is settled twice, or was never sent");
+    assertThat(sent).as(() -> token + " is settled twice, or was never sent").isNotNull();
     boolean anywhere = sent.partition() < 0 || (!written && partition < 0);
     assertTrue(anywhere || sent.partition() == partition, () -> token + " went to " + partition);
     memory.release(sent.bytes());
@@ -370,7 +373,7 @@ public final class ProducerModel {
       assertTrue(seen.add(token), () -> token + " is there twice: " + log);
       assertFalse(certainlyNotWritten.contains(token), () -> token + " is reported as not written");
       if (acknowledgedAt.containsKey(token)) {
-        assertTrue(last < token, token + " is behind " + last + ": " + log);
+        assertThat(last).as(token + " is behind " + last + ": " + log).isLessThan(token);
         last = token;
       }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.producer;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -55,7 +56,7 @@ class SendQueueTest {
       turns++;
     }
 
-    assertTrue(turns > 1);
+    assertThat(turns).isGreaterThan(1);
     assertEquals(MANY, taken.size());
   }
 

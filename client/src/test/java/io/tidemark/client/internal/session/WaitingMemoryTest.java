@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.session;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -33,9 +34,9 @@ class WaitingMemoryTest {
     OperationMemoryLimiter calls =
         new OperationMemoryLimiter(memory.open(MemoryCategory.WRITES, "a"), isJournal);
 
-    assertTrue(fill(calls, Kind.READ, 0) > 500);
-    assertTrue(fill(calls, Kind.COMMANDS, 0) > 50);
-    assertTrue(fill(calls, Kind.COMMANDS, 1) > 5);
+    assertThat(fill(calls, Kind.READ, 0)).isGreaterThan(500);
+    assertThat(fill(calls, Kind.COMMANDS, 0)).isGreaterThan(50);
+    assertThat(fill(calls, Kind.COMMANDS, 1)).isGreaterThan(5);
   }
 
   @Test

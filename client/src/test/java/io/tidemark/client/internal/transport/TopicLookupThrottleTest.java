@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.transport;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -66,9 +67,10 @@ class TopicLookupThrottleTest {
     pass(3_000);
 
     int described = TOPIC_SIZE * lookUps.values().stream().mapToInt(it -> it).sum();
-    assertTrue(
-        described <= 26 * TopicLookupThrottle.PARTITIONS_PER_SECOND, described + " partitions");
-    assertTrue(Collections.min(lookUps.values()) >= 9, lookUps::toString);
+    assertThat(described)
+        .as(described + " partitions")
+        .isLessThanOrEqualTo(26 * TopicLookupThrottle.PARTITIONS_PER_SECOND);
+    assertThat(Collections.min(lookUps.values())).as(lookUps::toString).isGreaterThanOrEqualTo(9);
     assertTrue(answers.stream().allMatch(CompletableFuture::isDone));
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.lease;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -120,7 +121,7 @@ class FailoverCoreTest {
   @Test
   void entities_run_when_the_quorum_has_confirmed_the_session() {
     pass(0, OTHER);
-    assertTrue(core.leaseEndsAt() < 0, "not registered yet");
+    assertThat(core.leaseEndsAt()).as("not registered yet").isLessThan(0);
 
     change(10 * MS, broker(1, 1, false, false));
     pass(20 * MS, OTHER);
@@ -194,7 +195,7 @@ class FailoverCoreTest {
     change(20 * MS, broker(1, 1, false, false));
     pass(30 * MS);
 
-    assertTrue(core.leaseEndsAt() < 0);
+    assertThat(core.leaseEndsAt()).isLessThan(0);
     assertEquals(1, reports("ends its actor system"));
   }
 
@@ -216,7 +217,7 @@ class FailoverCoreTest {
     pass(3_100 * MS);
 
     assertFalse(hasEnded());
-    assertTrue(core.leaseEndsAt() > 3_100 * MS);
+    assertThat(core.leaseEndsAt()).isGreaterThan(3_100 * MS);
   }
 
   @Test
@@ -327,9 +328,9 @@ class FailoverCoreTest {
   void without_a_quorum_the_larger_side_continues_and_later_removes_the_rest() {
     startThree();
     passAlone(1, 10, OTHER, CUT);
-    assertTrue(core.leaseEndsAt() < SESSION);
+    assertThat(core.leaseEndsAt()).isLessThan(SESSION);
     passAlone(11, 30, OTHER, CUT);
-    assertTrue(core.leaseEndsAt() > 30_000 * MS);
+    assertThat(core.leaseEndsAt()).isGreaterThan(30_000 * MS);
     assertEquals(1, reports("as slow and as safe as Akka's own"));
     assertFalse(isDowned(CUT));
     passAlone(31, 32, OTHER, CUT);
@@ -341,7 +342,7 @@ class FailoverCoreTest {
   void without_a_quorum_half_of_the_members_wait() {
     startThree();
     passAlone(1, 60, CUT);
-    assertTrue(core.leaseEndsAt() < SESSION);
+    assertThat(core.leaseEndsAt()).isLessThan(SESSION);
     assertFalse(isDowned(CUT));
   }
 
@@ -350,7 +351,7 @@ class FailoverCoreTest {
     startThree();
     passAlone(1, 20, OTHER, CUT);
     passAlone(60, 61, OTHER, CUT);
-    assertTrue(core.leaseEndsAt() < SESSION);
+    assertThat(core.leaseEndsAt()).isLessThan(SESSION);
   }
 
   @Test
@@ -358,10 +359,10 @@ class FailoverCoreTest {
     startThree();
     change(10 * MS, broker(2, 2, true, true), broker(3, 3, true, true));
     pass(20 * MS, OTHER, CUT);
-    assertTrue(core.leaseEndsAt() < 0);
+    assertThat(core.leaseEndsAt()).isLessThan(0);
     core.processEnded(incarnation(2));
     pass(60_000 * MS, OTHER, CUT);
-    assertTrue(core.leaseEndsAt() < 0);
+    assertThat(core.leaseEndsAt()).isLessThan(0);
     assertFalse(isDowned(CUT) || hasEnded());
     passUntil(61_000 * MS, 72_000 * MS, new OtherMember("h:2", 22, true, true, false), CUT);
     assertTrue(hasEnded());
@@ -372,17 +373,17 @@ class FailoverCoreTest {
     startThree();
     passAlone(1, 60, new OtherMember("h:2", 2, false, true, false), CUT);
     passUntil(61_000 * MS, 70_000 * MS, OTHER, CUT);
-    assertTrue(core.leaseEndsAt() < 0);
+    assertThat(core.leaseEndsAt()).isLessThan(0);
 
     passUntil(70_100 * MS, 72_000 * MS, OTHER, CUT);
-    assertTrue(core.leaseEndsAt() > 72_000 * MS);
+    assertThat(core.leaseEndsAt()).isGreaterThan(72_000 * MS);
   }
 
   @Test
   void a_joining_member_makes_no_majority() {
     startThree();
     passAlone(1, 60, CUT, new OtherMember("h:4", 4, true, false, false));
-    assertTrue(core.leaseEndsAt() < SESSION);
+    assertThat(core.leaseEndsAt()).isLessThan(SESSION);
   }
 
   @Test
@@ -390,14 +391,14 @@ class FailoverCoreTest {
     startThree();
     observed.add(new Observation(2, 1));
     passAlone(1, 60, OTHER, CUT);
-    assertTrue(core.leaseEndsAt() < SESSION);
+    assertThat(core.leaseEndsAt()).isLessThan(SESSION);
   }
 
   @Test
   void among_voters_nothing_runs_without_a_lease() {
     startThree();
     passAlone(1, 60, OTHER);
-    assertTrue(core.leaseEndsAt() < SESSION);
+    assertThat(core.leaseEndsAt()).isLessThan(SESSION);
   }
 
   @Test
@@ -424,6 +425,6 @@ class FailoverCoreTest {
   void members_that_the_quorum_reaches_do_not_outnumber_a_node() {
     startThree();
     pass(20 * MS, new OtherMember("h:2", 2, false, true, false), CUT);
-    assertTrue(core.leaseEndsAt() > 0);
+    assertThat(core.leaseEndsAt()).isGreaterThan(0);
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.entities.internal.reader;
 
 import static io.tidemark.cluster.internal.journal.StreamId.Kind.EVENTS;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -93,7 +94,7 @@ class QueryFeedCoreTest {
 
   private void settle() {
     for (int steps = 0; log.step(); steps++) {
-      assertTrue(steps < 1_000_000, "it never rests");
+      assertThat(steps).as("it never rests").isLessThan(1_000_000);
     }
   }
 
@@ -179,7 +180,8 @@ class QueryFeedCoreTest {
 
     int buffered = queries.stream().mapToInt(it -> it.request(200).offsets.size() - 1).sum();
 
-    assertTrue(buffered > 0 && buffered * 400 < MAX_BYTES, buffered + " records");
+    assertThat(buffered).as(buffered + " records").isGreaterThan(0);
+    assertThat(buffered * 400).as(buffered + " records").isLessThan(MAX_BYTES);
   }
 
   @Test
@@ -194,7 +196,10 @@ class QueryFeedCoreTest {
       }
     }
 
-    assertTrue(most > MAX_BYTES / 2 && most <= MAX_BYTES, most + " bytes");
+    assertThat(most)
+        .as(most + " bytes")
+        .isGreaterThan(MAX_BYTES / 2)
+        .isLessThanOrEqualTo(MAX_BYTES);
     assertEquals(written, queries.stream().map(it -> it.offsets).toList());
   }
 
@@ -213,7 +218,7 @@ class QueryFeedCoreTest {
 
     assertEquals(rare, query.offsets);
     assertTrue(query.feed.hasEnded());
-    assertTrue(log.readRecords < 25, log.readRecords + " records");
+    assertThat(log.readRecords).as(log.readRecords + " records").isLessThan(25);
   }
 
   @Test
@@ -279,6 +284,6 @@ class QueryFeedCoreTest {
   private void assertFails(LogPosition from, String reason) {
     Query query = new Query(IndexKey.all(EVENTS), from, QueryMode.LIVE).drain();
     assertEquals(List.of(), query.offsets);
-    assertTrue(query.feed.failure().getMessage().contains(reason));
+    assertThat(query.feed.failure().getMessage()).contains(reason);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.common;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -28,8 +29,8 @@ class KafkaSettingsTest {
   void the_largest_group_can_connect_from_one_address_and_leaves_room_for_others() {
     var maximum = KafkaSettings.from(config("tidemark.kafka.port = 9092")).maxConnections();
 
-    assertTrue(maximum.perAddress() > 3 * GroupSettings.DEFAULT.maxMembers());
-    assertTrue(maximum.total() > maximum.perAddress());
+    assertThat(maximum.perAddress()).isGreaterThan(3 * GroupSettings.DEFAULT.maxMembers());
+    assertThat(maximum.total()).isGreaterThan(maximum.perAddress());
   }
 
   @Test

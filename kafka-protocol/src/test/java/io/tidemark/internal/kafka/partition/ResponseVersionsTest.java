@@ -1,7 +1,7 @@
 package io.tidemark.internal.kafka.partition;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
@@ -177,7 +177,7 @@ class ResponseVersionsTest {
 
   private void assertCanBeWritten(ApiKeys api, short version) {
     ResponseHeader header = new ResponseHeader(1, api.responseHeaderVersion(version));
-    assertTrue(answer.get().toSend(header, version).size() > 0);
+    assertThat(answer.get().toSend(header, version).size()).isGreaterThan(0);
   }
 
   @ParameterizedTest

@@ -1,8 +1,8 @@
 package io.tidemark.machine.internal.core;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
@@ -57,7 +57,7 @@ class LateDeletionTest {
     deploy(counter(0, 0));
     assertEquals(2, storedEvents());
     assertEquals(1, partition.host.status().parked());
-    assertTrue(partition.host.status().oldestParked().reason().contains("version 2"));
+    assertThat(partition.host.status().oldestParked().reason()).contains("version 2");
 
     deploy(counter(0, 0).withVersion(2));
 

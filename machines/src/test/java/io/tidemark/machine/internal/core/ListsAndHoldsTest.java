@@ -1,6 +1,7 @@
 package io.tidemark.machine.internal.core;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -109,7 +110,7 @@ class ListsAndHoldsTest {
   void a_new_list_fails_until_all_replicas_have_it_and_a_roll_back_leaves_no_record() {
     start(PLAIN, 1, 2);
     start(PLAIN.withVersion(2).withList("l", EVEN), 3, 4);
-    assertTrue(page().reason().contains("when all replicas run version 2"));
+    assertThat(page().reason()).contains("when all replicas run version 2");
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, page().error());
 
     partition.versionOfAll = 2;
@@ -117,7 +118,7 @@ class ListsAndHoldsTest {
     assertListed("m2", "m4");
 
     start(PLAIN);
-    assertTrue(page().reason().contains("no such list"));
+    assertThat(page().reason()).contains("no such list");
     assertTrue(partition.compact().stream().allMatch(it -> ListRecord.of(it) == null));
   }
 
@@ -135,7 +136,7 @@ class ListsAndHoldsTest {
   void a_condition_that_throws_fails_its_command_and_holds_up_the_fill_until_the_machine_changes() {
     start(PLAIN, 1, 2);
     start(PLAIN.withList("l", it -> 1 / (it - 1) >= 0));
-    assertTrue(page().reason().contains("fails at machine 'm1'"));
+    assertThat(page().reason()).contains("fails at machine 'm1'");
     assertEquals(ErrorCode.HANDLER_FAILED, partition.run("m2", new Put(1)).error());
 
     partition.run("m1", new Put(5));
@@ -151,7 +152,7 @@ class ListsAndHoldsTest {
     start(PLAIN.withList("l", LARGE), 3);
 
     assertListed("m3", "m5");
-    assertTrue(partition.host.status().toString().contains("withVersion"));
+    assertThat(partition.host.status().toString()).contains("withVersion");
   }
 
   @Test

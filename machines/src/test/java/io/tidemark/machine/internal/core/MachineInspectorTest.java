@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -83,7 +84,7 @@ class MachineInspectorTest {
     assertEquals(LongStream.range(0, 130).mapToObj(it -> 130 - it).toList(), numbersOf("a"));
     assertEquals(List.of(), view("b", view("a", -1).older()).events());
     leader.compact();
-    assertTrue(numbersOf("a").size() < 130);
+    assertThat(numbersOf("a").size()).isLessThan(130);
   }
 
   private List<Long> numbersOf(String id) {
@@ -110,7 +111,7 @@ class MachineInspectorTest {
       assertEquals(
           List.of("timer '" + id + "'", "message to"), work.stream().map(Work::name).toList());
       assertEquals(60_001, work.get(0).progress().dueMs() - work.get(0).progress().sinceMs());
-      assertTrue(work.get(1).progress().reason().contains("no node has started"));
+      assertThat(work.get(1).progress().reason()).contains("no node has started");
     }
   }
 
@@ -121,8 +122,8 @@ class MachineInspectorTest {
 
     Work parked = workOf("b").get(0);
     assertEquals("a {\"n\":-1}", parked.otherId() + " " + parked.value());
-    assertTrue(parked.progress().trace().contains("MachineInspectorTest.checked"));
-    assertTrue(parked.progress().trace().contains("Caused by: java.lang.ArithmeticException"));
+    assertThat(parked.progress().trace()).contains("MachineInspectorTest.checked");
+    assertThat(parked.progress().trace()).contains("Caused by: java.lang.ArithmeticException");
     assertEquals("it waits behind a parked message", workOf("b").get(1).progress().reason());
 
     leader.call(new MachineCall(Operation.DISCARD_TIMER, "b", parked.key(), Payload.NONE));
@@ -147,7 +148,7 @@ class MachineInspectorTest {
     leaders.pass(0);
     leader.update(MachineType.<Added, Integer>of("counter", 0));
 
-    assertTrue(view("a", -1).problem().contains("cannot serve"));
+    assertThat(view("a", -1).problem()).contains("cannot serve");
     assertEquals("{\"n\":1}", view("a", -1).events().get(0).value());
   }
 

@@ -1,7 +1,7 @@
 package io.tidemark.machine.internal.core;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.Command;
@@ -55,7 +55,7 @@ class ReplayTest {
       partition.settle();
     }
 
-    assertTrue(failuresLeft > 90, failuresLeft + " left");
+    assertThat(failuresLeft).as(failuresLeft + " left").isGreaterThan(90);
     assertEquals(ErrorCode.MACHINE_UNAVAILABLE, partition.run("m0", new Add(1)).error());
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.archive.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -65,7 +66,7 @@ class DirectoryObjectStoreTest {
 
     assertEquals("the object " + dir.resolve("a/1") + " is missing", missing.getMessage());
     assertTrue(missing.isLost());
-    assertTrue(failed.getMessage().startsWith("cannot write " + dir.resolve("a/2/x")));
+    assertThat(failed.getMessage()).startsWith("cannot write " + dir.resolve("a/2/x"));
     assertFalse(failed.isLost());
   }
 
@@ -76,6 +77,6 @@ class DirectoryObjectStoreTest {
             IllegalArgumentException.class,
             () -> ObjectStores.open("gs://b", ConfigFactory.empty()));
 
-    assertTrue(refused.getMessage().contains("use a directory or s3://"));
+    assertThat(refused.getMessage()).contains("use a directory or s3://");
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.check;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -162,10 +163,13 @@ class ReadOnlyStorageTest {
         assertEquals(failure.file(), look.check().damage().get().file(), context);
         // A start counts from the last whole atomic write, of up to three entries here.
         long later = look.check().damage().get().sequenceNr() - failure.sequenceNr();
-        assertTrue(later >= 0 && later < 3, context + " " + look.check() + failure.getMessage());
+        assertThat(later)
+            .as(context + " " + look.check() + failure.getMessage())
+            .isGreaterThanOrEqualTo(0)
+            .isLessThan(3);
       }
     }
-    assertTrue(damaged > 0 && damaged < ROUNDS, damaged + " of " + ROUNDS);
+    assertThat(damaged).as(damaged + " of " + ROUNDS).isGreaterThan(0).isLessThan(ROUNDS);
   }
 
   private static void write(LogFixture log, Random random) throws IOException {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.check;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -159,7 +160,7 @@ class StorageScrubberTest {
     scrub().round(Duration.ofSeconds(100));
 
     double seconds = rested / 1e9;
-    assertTrue(seconds > 60 && seconds <= 100, seconds + " s");
+    assertThat(seconds).as(seconds + " s").isNotNaN().isGreaterThan(60).isLessThanOrEqualTo(100);
     assertEquals(List.of(), damaged);
   }
 

@@ -1,7 +1,7 @@
 package io.tidemark.internal.journal.commit;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.journal.directory.StorageDirectory;
@@ -104,7 +104,7 @@ class ManyActiveIdsTest {
         background.runAll();
       }
     }
-    assertTrue(most <= 2, most + " forces for a group");
+    assertThat(most).as(most + " forces for a group").isLessThanOrEqualTo(2);
   }
 
   /**
@@ -116,7 +116,9 @@ class ManyActiveIdsTest {
 
     commitGroup(IntStream.range(0, IDS).boxed().toList());
 
-    assertTrue(forces <= IDS + 20, forces + " forces for " + IDS + " new logs");
+    assertThat(forces)
+        .as(forces + " forces for " + IDS + " new logs")
+        .isLessThanOrEqualTo(IDS + 20);
   }
 
   @Test
@@ -141,7 +143,7 @@ class ManyActiveIdsTest {
       most = Math.max(most, forces);
       background.runAll();
     }
-    assertTrue(most <= 2, most + " forces for a group");
+    assertThat(most).as(most + " forces for a group").isLessThanOrEqualTo(2);
 
     disk.well();
     assertEquals(2, logs.log("entity-0").recover());

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.commit;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -43,7 +44,7 @@ class QuickWritesTest {
 
   @Test
   void space_is_zero_filled_only_after_small_writes() throws IOException {
-    assertTrue(emptyBehind("small", 10_000) > 100_000);
+    assertThat(emptyBehind("small", 10_000)).isGreaterThan(100_000);
     assertEquals(0, emptyBehind("medium", 40_000));
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.commit;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -146,7 +147,7 @@ class WriteAheadLogTest {
     commit(task("a", 2 + GroupCommit.AHEAD_GROUPS, "later"));
 
     String written = Files.readString(aheadFiles().get(0), StandardCharsets.ISO_8859_1);
-    assertFalse(written.contains("later"));
+    assertThat(written).doesNotContain("later");
   }
 
   @Test
@@ -203,7 +204,7 @@ class WriteAheadLogTest {
     }
     assertEquals(2, aheadFiles().size());
     for (Path file : aheadFiles()) {
-      assertTrue(Files.size(file) < 2 * SMALLEST, file + " grows");
+      assertThat(Files.size(file)).as(file + " grows").isLessThan(2 * SMALLEST);
     }
 
     restart();

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.directory;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -230,7 +231,7 @@ class StorageDirectoryTest {
     Path meta = path().resolve("meta.properties");
     Files.writeString(meta, "format.version=4\n");
 
-    assertTrue(refusal(path(), NONE).contains("directory.id"));
+    assertThat(refusal(path(), NONE)).contains("directory.id");
     assertEquals("format.version=4\n", Files.readString(meta));
   }
 

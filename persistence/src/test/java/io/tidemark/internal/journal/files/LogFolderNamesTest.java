@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.files;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -41,7 +42,7 @@ class LogFolderNamesTest {
     for (String id : NASTY) {
       String name = LogFolderNames.encode(id);
       assertTrue(name.matches("[a-z0-9_~%=-][a-z0-9_.~%-]*"), name);
-      assertTrue(name.getBytes(StandardCharsets.UTF_8).length <= 200, name);
+      assertThat(name.getBytes(StandardCharsets.UTF_8).length).as(name).isLessThanOrEqualTo(200);
       assertTrue(names.add(name.toLowerCase(Locale.ROOT)), name);
       LogFolderNames.create(parent.resolve(name), id);
     }

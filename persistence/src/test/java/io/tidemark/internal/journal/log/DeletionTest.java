@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.log;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -74,7 +75,7 @@ class DeletionTest {
         assertEquals(List.of(EVENTS + 1 + "=next"), after.read("a", 1), context);
       }
     }
-    assertTrue(changes > 5, "only " + changes + " changes");
+    assertThat(changes).as("only " + changes + " changes").isGreaterThan(5);
   }
 
   private static boolean deleteAll(LogFixture fixture, SimulatedDisk disk, int changes) {
@@ -104,7 +105,7 @@ class DeletionTest {
     SimulatedDisk disk = new SimulatedDisk();
     LogFixture fixture = new LogFixture(disk.path("/journal"));
     fill(fixture);
-    assertTrue(segments(disk) > 2);
+    assertThat(segments(disk)).isGreaterThan(2);
     disk.faults(
         (op, path) -> {
           if (op == Op.DELETE) {
@@ -135,7 +136,7 @@ class DeletionTest {
 
     LogFixture.delete(fixture.log("a"), EVENTS);
 
-    assertTrue(locked.size() > 2);
+    assertThat(locked.size()).isGreaterThan(2);
     assertFalse(locked.contains(true));
   }
 
@@ -227,8 +228,8 @@ class DeletionTest {
     long half = bytes();
     LogFixture.delete(fixture.log("a"), EVENTS);
 
-    assertTrue(half < full, half + " of " + full + " bytes");
-    assertTrue(bytes() < 100, bytes() + " bytes");
+    assertThat(half).as(half + " of " + full + " bytes").isLessThan(full);
+    assertThat(bytes()).as(bytes() + " bytes").isLessThan(100);
   }
 
   private long bytes() throws IOException {
@@ -262,7 +263,7 @@ class DeletionTest {
     DamagedLogException damage =
         assertThrows(DamagedLogException.class, () -> fixture.log("a").recover());
 
-    assertTrue(damage.getMessage().contains(directory.resolve("a").toString()));
+    assertThat(damage.getMessage()).contains(directory.resolve("a").toString());
     assertThrows(WriteRejectedException.class, () -> fixture.write("a", 1, "again"));
   }
 

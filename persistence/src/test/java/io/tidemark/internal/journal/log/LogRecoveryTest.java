@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.log;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -40,7 +41,7 @@ class LogRecoveryTest {
     fixture.restart();
 
     assertEquals(1, fixture.log("a").recover());
-    assertTrue(fixture.logs().cutBytes() > 0);
+    assertThat(fixture.logs().cutBytes()).isGreaterThan(0);
     fixture.commit("a", 2, "other");
     assertEquals(List.of("1=one", "2=other"), fixture.read("a", 1));
   }

@@ -1,7 +1,7 @@
 package io.tidemark.internal.journal.log;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +52,7 @@ class LogViewTest {
                 "a",
                 from,
                 (sequenceNr, payload) -> {
-                  assertTrue(sequenceNr >= from && sequenceNr > last[0]);
+                  assertThat(sequenceNr).isGreaterThanOrEqualTo(from).isGreaterThan(last[0]);
                   String text = StandardCharsets.UTF_8.decode(payload).toString();
                   assertEquals(sequenceNr + "-".repeat((int) (sequenceNr % 600)), text);
                   last[0] = sequenceNr;
@@ -62,7 +62,9 @@ class LogViewTest {
         throw new AssertionError(e);
       }
       long deletedMeanwhile = acknowledged.get() / 1_000 * 1_000 - 500;
-      assertTrue(Math.max(last[0], deletedMeanwhile) >= before, last[0] + " < " + before);
+      assertThat(Math.max(last[0], deletedMeanwhile))
+          .as(last[0] + " < " + before)
+          .isGreaterThanOrEqualTo(before);
       seen = last[0];
     }
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.log;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -123,7 +124,7 @@ class SegmentLogTest {
 
     LogFixture.delete(fixture.log("a"), 30);
 
-    assertTrue(fixture.segments("a").size() < before);
+    assertThat(fixture.segments("a").size()).isLessThan(before);
     assertEquals("31=" + BIG, fixture.read("a", 1).get(0));
     fixture.restart();
     assertEquals("31=" + BIG, fixture.read("a", 1).get(0));
@@ -165,7 +166,7 @@ class SegmentLogTest {
     for (int i = 0; i < 50; i++) {
       assertEquals(List.of("1=one"), fixture.read("id-" + i, 1));
     }
-    assertTrue(fixture.logs().files().size() <= 8);
+    assertThat(fixture.logs().files().size()).isLessThanOrEqualTo(8);
   }
 
   @Test

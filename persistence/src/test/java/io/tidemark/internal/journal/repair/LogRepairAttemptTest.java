@@ -1,6 +1,7 @@
 package io.tidemark.internal.journal.repair;
 
 import static io.tidemark.internal.journal.repair.MendedReplica.ID;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -189,7 +190,7 @@ class LogRepairAttemptTest {
     Path old = source.quarantine.journalsOf(ID).get(0);
     int files = DamagedSegment.filesIn(old).size();
     source.mender.trimQuarantined(ID);
-    assertTrue(DamagedSegment.filesIn(old).size() < files);
+    assertThat(DamagedSegment.filesIn(old).size()).isLessThan(files);
     MendedReplica replica = replica(true);
     for (Path file : replica.segments()) {
       Files.delete(file);
@@ -257,7 +258,7 @@ class LogRepairAttemptTest {
 
     assertEquals(FINISHED, replica.mendFrom(source));
 
-    assertTrue(crashes.size() > 20);
+    assertThat(crashes.size()).isGreaterThan(20);
     for (SimulatedDisk disk : crashes) {
       MendedReplica restarted = new MendedReplica(disk);
       restarted.recover();

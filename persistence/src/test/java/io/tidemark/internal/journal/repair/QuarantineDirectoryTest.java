@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.repair;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -64,7 +65,7 @@ class QuarantineDirectoryTest {
 
   @Test
   void no_handle_of_a_quarantined_log_stays_open() throws IOException {
-    assertTrue(fixture.logs().files().size() > 0);
+    assertThat(fixture.logs().files().size()).isGreaterThan(0);
 
     quarantine.take(fixture.log("a"));
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.segment;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,7 +26,7 @@ class EntryEncoderTest {
   void a_small_write_does_not_hold_the_memory_of_a_large_one_while_it_waits() {
     ByteBuffer small = encode(LARGE, new byte[] {1, 2, 3});
 
-    assertTrue(small.capacity() <= 8 * 1024, small.toString());
+    assertThat(small.capacity()).as(small.toString()).isLessThanOrEqualTo(8 * 1024);
     assertEquals(encode(0, new byte[] {1, 2, 3}), small);
     assertTrue(buffers.take(LARGE).isDirect(), "the large buffer is not free again");
   }

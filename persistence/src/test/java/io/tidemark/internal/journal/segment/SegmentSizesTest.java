@@ -1,7 +1,7 @@
 package io.tidemark.internal.journal.segment;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
 
@@ -10,7 +10,7 @@ class SegmentSizesTest {
 
   @Test
   void zero_filling_precedes_small_writes_but_not_large_ones() {
-    assertTrue(SegmentSizes.zerosBehind(4 << 10, CAPACITY) >= 64 * (4 << 10));
+    assertThat(SegmentSizes.zerosBehind(4 << 10, CAPACITY)).isGreaterThanOrEqualTo(64 * (4 << 10));
     assertEquals(0, SegmentSizes.zerosBehind(256 << 10, CAPACITY));
     assertEquals(0, SegmentSizes.zerosBehind(1 << 20, CAPACITY));
   }

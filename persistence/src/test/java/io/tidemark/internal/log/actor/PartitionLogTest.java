@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.actor;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -319,7 +320,9 @@ class PartitionLogTest {
     log.owner()
         .awaitAssert(
             () -> {
-              assertTrue(journalBytes() < bytes, () -> "journal of " + journalBytes() + " bytes");
+              assertThat(journalBytes())
+                  .as(() -> "journal of " + journalBytes() + " bytes")
+                  .isLessThan(bytes);
               return null;
             });
   }
@@ -332,7 +335,7 @@ class PartitionLogTest {
             kit -> {
               Started log = start(kit);
               LogState full = appendUntil(log, log.state(), 16 << 20);
-              assertTrue(journalBytes() >= 16 << 20);
+              assertThat(journalBytes()).isGreaterThanOrEqualTo(16 << 20);
               log.persist(new LogStartAdvanced(full.endOffset() - 1));
               awaitJournalBelow(log, 6 << 20);
               LogState state = log.persist(new BatchesAppended(LogFixtures.batch(0, 64, 3), 64));

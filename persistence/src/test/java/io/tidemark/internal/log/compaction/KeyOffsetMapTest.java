@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.compaction;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -70,7 +71,7 @@ class KeyOffsetMapTest {
       held++;
     }
 
-    assertTrue(held > 1_000_000, held + " keys");
+    assertThat(held).as(held + " keys").isGreaterThan(1_000_000);
     assertTrue(raise(keys, key.putInt(0, 7), 99));
     assertEquals(99, get(keys, key));
   }

@@ -1,7 +1,7 @@
 package io.tidemark.internal.log.index;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.log.CompactionState;
 import io.tidemark.internal.log.LogEvent;
@@ -76,8 +76,9 @@ class LargeLogTest {
     }
 
     long more = most - retention;
-    assertTrue(
-        more <= Math.min(retention / 100, 2 * LogLayout.LARGEST_SPAN), more / MIB + " MiB more");
+    assertThat(more)
+        .as(more / MIB + " MiB more")
+        .isLessThanOrEqualTo(Math.min(retention / 100, 2 * LogLayout.LARGEST_SPAN));
   }
 
   @ParameterizedTest
@@ -96,7 +97,7 @@ class LargeLogTest {
       oldest = Math.max(oldest, now - log.startOffset() * msPerBatch);
     }
 
-    assertTrue(oldest < 7.2 * DAY, "records of " + oldest / DAY + " days");
+    assertThat(oldest).as("records of " + oldest / DAY + " days").isLessThan(7.2 * DAY);
   }
 
   /** Counts what a read goes through. */
@@ -130,7 +131,7 @@ class LargeLogTest {
       ByteBuffer found = new BatchReader(journal, "log").read(log, offset, end, 1);
 
       assertEquals(offset, RecordBatches.list(found).get(0).baseOffset());
-      assertTrue(journal.visited <= 10, journal.visited + " events read");
+      assertThat(journal.visited).as(journal.visited + " events read").isLessThanOrEqualTo(10);
     }
   }
 
@@ -148,7 +149,7 @@ class LargeLogTest {
           new BatchReader(journal, "log").read(state(0, end, layout), offset, end, 1);
 
       assertEquals(offset, RecordBatches.list(found).get(0).baseOffset());
-      assertTrue(journal.visited <= 5, journal.visited + " events read");
+      assertThat(journal.visited).as(journal.visited + " events read").isLessThanOrEqualTo(5);
     }
   }
 
@@ -160,7 +161,10 @@ class LargeLogTest {
     for (long time = 0; time < end; time += 1_001) {
       long early = time - layout.offsetForTimestamp(time);
 
-      assertTrue(early >= 0 && early * BATCH <= LogLayout.LARGEST_SPAN, early + " events early");
+      assertThat(early).as(early + " events early").isGreaterThanOrEqualTo(0);
+      assertThat(early * BATCH)
+          .as(early + " events early")
+          .isLessThanOrEqualTo(LogLayout.LARGEST_SPAN);
     }
     assertEquals(Long.MAX_VALUE, layout.offsetForTimestamp(end));
   }
@@ -171,7 +175,9 @@ class LargeLogTest {
     LogState log = state(0, gib * GIB / BATCH, grown(gib * GIB));
     long interval = Math.max(PartitionLog.SNAPSHOT_INTERVAL_BYTES, log.bytesWorthASnapshot());
 
-    assertTrue(LogStateCodec.sizeOf(log) <= interval / 100 + 1_000, "for " + interval);
+    assertThat((long) LogStateCodec.sizeOf(log))
+        .as("for " + interval)
+        .isLessThanOrEqualTo(interval / 100 + 1_000);
   }
 
   /** As an index that was thinned left it. */
@@ -190,7 +196,7 @@ class LargeLogTest {
 
     new BatchReader(journal, "log").read(log, huge - 100, huge, 1);
 
-    assertTrue(journal.visited <= 20, journal.visited + " events read");
+    assertThat(journal.visited).as(journal.visited + " events read").isLessThanOrEqualTo(20);
     assertEquals(huge, log.startAfterRetention(40 * GIB, Long.MIN_VALUE, 2 * huge));
   }
 }

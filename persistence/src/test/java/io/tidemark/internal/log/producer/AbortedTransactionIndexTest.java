@@ -1,7 +1,7 @@
 package io.tidemark.internal.log.producer;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.log.producer.AbortedTransactionIndex.Entry;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ class AbortedTransactionIndexTest {
     }
 
     int bytes = index.chunks().stream().mapToInt(it -> it.bytes().length).sum();
-    assertTrue(bytes < 5 * 100_000, bytes + " bytes");
-    assertTrue(index.chunks().size() < 1_000, index.chunks().size() + " chunks");
+    assertThat(bytes).as(bytes + " bytes").isLessThan(5 * 100_000);
+    assertThat(index.chunks().size()).as(index.chunks().size() + " chunks").isLessThan(1_000);
   }
 }

@@ -1,9 +1,9 @@
 package io.tidemark.internal.log.producer;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
 import io.tidemark.internal.record.ProducerIds;
@@ -31,7 +31,7 @@ class ProducersOfPrincipalsTest {
 
     assertInstanceOf(ProducerStates.Verdict.Duplicate.class, states.check(victim));
     assertFalse(states.asMap().containsKey(ProducerIds.of(2, 1)));
-    assertTrue(states.asMap().size() <= ProducerStates.MAX_PRODUCERS);
+    assertThat(states.asMap().size()).isLessThanOrEqualTo(ProducerStates.MAX_PRODUCERS);
   }
 
   /** Each search passes over all producers, which takes a millisecond. */

@@ -2,6 +2,7 @@ package io.tidemark.internal.backup.continuous;
 
 import static io.tidemark.internal.backup.ScriptedCluster.assertHas;
 import static io.tidemark.internal.backup.ScriptedCluster.run;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -206,7 +207,8 @@ class ContinuousBackupTest {
     cluster.clockAheadMs = Duration.ofDays(8).toMillis();
     cluster.restartAt("production:1");
     run(9_000, cluster);
-    assertTrue(cluster.backups().size() > before.size() && cluster.backups().containsAll(before));
+    assertThat(cluster.backups().size()).isGreaterThan(before.size());
+    assertThat(cluster.backups().containsAll(before)).isTrue();
 
     cluster.clockAheadMs = 0;
     run(15_000, cluster);

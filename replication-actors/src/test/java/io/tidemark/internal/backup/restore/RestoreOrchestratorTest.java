@@ -2,6 +2,7 @@ package io.tidemark.internal.backup.restore;
 
 import static io.tidemark.internal.backup.ScriptedCluster.assertHas;
 import static io.tidemark.internal.backup.ScriptedCluster.run;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -69,7 +70,7 @@ class RestoreOrchestratorTest {
     run(1_000, production);
 
     assertEquals(wanted, chosen(restore("orders", wanted.timeMs())));
-    assertTrue(chosen(restore("orders", LATEST)).id() > wanted.id());
+    assertThat(chosen(restore("orders", LATEST)).id()).isGreaterThan(wanted.id());
   }
 
   @Test
@@ -77,7 +78,7 @@ class RestoreOrchestratorTest {
     production.create("never-backed-up", PartitionState.NO_LEADER);
     run(20_000, production);
 
-    assertTrue(chosen(restore("orders", LATEST)).timeMs() > 20_000);
+    assertThat(chosen(restore("orders", LATEST)).timeMs()).isGreaterThan(20_000);
   }
 
   @Test
@@ -171,7 +172,7 @@ class RestoreOrchestratorTest {
     other.newController();
     run(5_000, other);
 
-    assertTrue(other.uploadRequests > 0);
+    assertThat(other.uploadRequests).isGreaterThan(0);
   }
 
   @Test

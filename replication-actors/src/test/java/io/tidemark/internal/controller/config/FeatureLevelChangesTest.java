@@ -1,6 +1,7 @@
 package io.tidemark.internal.controller.config;
 
 import static io.tidemark.internal.controller.ControllerFixture.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -137,7 +138,7 @@ class FeatureLevelChangesTest {
     run(NEW, 1, 2);
     run(OLD, 3);
     controller.die(3);
-    assertTrue(controller.message(new RaiseLevel()).contains("node 3 runs Tidemark 1.0"));
+    assertThat(controller.message(new RaiseLevel())).contains("node 3 runs Tidemark 1.0");
 
     controller.now += 10 * SECOND;
     assertEquals(ErrorCode.NONE, controller.error(new ControllerRequest.UnregisterBroker(3)));
@@ -148,10 +149,10 @@ class FeatureLevelChangesTest {
   void a_node_that_stops_or_is_down_holds_the_level_back_because_it_may_be_rolling_back() {
     run(NEW, 1, 2, 3);
     controller.leave(3);
-    assertTrue(controller.message(new RaiseLevel()).contains("node 3 is not in service"));
+    assertThat(controller.message(new RaiseLevel())).contains("node 3 is not in service");
 
     controller.die(3);
-    assertTrue(controller.message(new RaiseLevel()).contains("node 3 is not in service"));
+    assertThat(controller.message(new RaiseLevel())).contains("node 3 is not in service");
   }
 
   @Test
@@ -159,7 +160,7 @@ class FeatureLevelChangesTest {
     controller = new ControllerFixture(ControllerSettings.DEFAULT, OLD, 1);
     run(NEW, 1, 2, 3);
 
-    assertTrue(controller.message(new RaiseLevel()).contains("the controller runs Tidemark 1.0"));
+    assertThat(controller.message(new RaiseLevel())).contains("the controller runs Tidemark 1.0");
   }
 
   @Test

@@ -1,8 +1,8 @@
 package io.tidemark.internal.controller.healing;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
 import io.tidemark.common.ErrorCode;
@@ -134,8 +134,12 @@ class SelfHealingTest {
                         .filter(it -> it.replicas().get(0).equals(node))
                         .count())
             .summaryStatistics();
-    assertTrue(replicas.getMax() - replicas.getMin() <= 1, replicas + ", seed " + seed);
-    assertTrue(leaders.getMax() - leaders.getMin() <= 1, leaders + ", seed " + seed);
+    assertThat(replicas.getMax() - replicas.getMin())
+        .as(replicas + ", seed " + seed)
+        .isLessThanOrEqualTo(1);
+    assertThat(leaders.getMax() - leaders.getMin())
+        .as(leaders + ", seed " + seed)
+        .isLessThanOrEqualTo(1);
   }
 
   @Test
@@ -194,7 +198,7 @@ class SelfHealingTest {
     plan();
 
     long each = (threads.getCurrentThreadAllocatedBytes() - before) / 999;
-    assertTrue(each < 1_000, each + " bytes");
+    assertThat(each).as(each + " bytes").isLessThan(1_000);
   }
 
   @Test
@@ -570,7 +574,7 @@ class SelfHealingTest {
     cluster.tick();
 
     assertEquals(2, cluster.state(orders).leader());
-    assertTrue(cluster.state(orders).leaderEpoch() > ForcedQuorumRecovery.EPOCH_LEAP);
+    assertThat(cluster.state(orders).leaderEpoch()).isGreaterThan(ForcedQuorumRecovery.EPOCH_LEAP);
   }
 
   @Test

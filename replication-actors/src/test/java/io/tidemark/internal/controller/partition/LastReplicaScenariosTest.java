@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.partition;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -127,7 +128,7 @@ class LastReplicaScenariosTest {
     controller.tickAt(asked + TIMEOUT_NANOS);
 
     assertEquals(2, controller.state(partition).leader());
-    assertTrue(controller.warnings.get(0).contains("no answer from: [1, 3]"));
+    assertThat(controller.warnings.get(0)).contains("no answer from: [1, 3]");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.tidemark.internal.controller.partition;
 
 import static io.tidemark.internal.controller.ControllerFixture.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -61,7 +62,7 @@ class LeaderRebalancerTest {
   void after_all_brokers_restarted_leadership_is_spread_again() {
     List<PartitionId> partitions = topic(9);
     restartInTurn(partitions);
-    assertTrue(balanced(partitions) < 9);
+    assertThat(balanced(partitions)).isLessThan(9);
 
     pass(INTERVAL);
 
@@ -76,7 +77,7 @@ class LeaderRebalancerTest {
     PartitionId partition = topic(1).get(0);
     restartInTurn(List.of(partition));
     PartitionState before = controller.state(partition);
-    assertTrue(before.leader() != before.replicas().get(0));
+    assertThat(before.leader()).isNotEqualTo(before.replicas().get(0));
 
     pass(INTERVAL);
 
@@ -119,7 +120,7 @@ class LeaderRebalancerTest {
     List<PartitionId> partitions = topic(300);
     restartInTurn(partitions);
     long misplaced = 300 - balanced(partitions);
-    assertTrue(misplaced > LeaderRebalancer.MAX_MOVES);
+    assertThat(misplaced).isGreaterThan(LeaderRebalancer.MAX_MOVES);
 
     pass(INTERVAL + 3 * SECOND);
 
@@ -128,7 +129,7 @@ class LeaderRebalancerTest {
         .skip(controller.batches.size() - 2)
         .forEach(
             batch -> {
-              assertTrue(batch.size() <= LeaderRebalancer.MAX_MOVES);
+              assertThat(batch.size()).isLessThanOrEqualTo(LeaderRebalancer.MAX_MOVES);
               assertTrue(batch.stream().allMatch(PartitionChanged.class::isInstance));
             });
   }

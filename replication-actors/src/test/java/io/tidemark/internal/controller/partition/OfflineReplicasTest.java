@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.partition;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -94,7 +95,7 @@ class OfflineReplicasTest {
     PartitionState after = controller.state(partition);
     assertEquals(only, after.leader());
     assertEquals(List.of(), after.offline());
-    assertTrue(after.leaderEpoch() > before.leaderEpoch());
+    assertThat(after.leaderEpoch()).isGreaterThan(before.leaderEpoch());
   }
 
   @Test
@@ -151,7 +152,7 @@ class OfflineReplicasTest {
     damaged(leader, partition);
 
     PartitionState after = controller.state(partition);
-    assertTrue(after.leader() != leader && after.leader() != PartitionState.NO_LEADER);
+    assertThat(after.leader()).isNotEqualTo(leader).isNotEqualTo(PartitionState.NO_LEADER);
     assertEquals(List.of(leader), after.offline());
     assertEquals(List.of(after.leader()), after.isr());
     assertEquals(List.of(), after.elr());

@@ -1,9 +1,9 @@
 package io.tidemark.internal.controller.placement;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -100,10 +100,10 @@ class ReplicaPlacementTest {
   @Test
   void a_placement_on_too_few_brokers_is_rejected() {
     ReplicaPlacement placement = new ReplicaPlacement(racks("a", "b"));
-    assertTrue(
-        assertThrows(IllegalArgumentException.class, () -> placement.place(1, 3, 0, 0))
-            .getMessage()
-            .contains("3 replicas need as many brokers, but there are only 2"));
+    assertThat(
+            assertThrows(IllegalArgumentException.class, () -> placement.place(1, 3, 0, 0))
+                .getMessage())
+        .contains("3 replicas need as many brokers, but there are only 2");
   }
 
   private static List<RegisteredBroker> racks(String... racks) {

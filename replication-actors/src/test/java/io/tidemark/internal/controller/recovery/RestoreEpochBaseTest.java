@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller.recovery;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.Backup;
 import io.tidemark.internal.catalog.BackupManifest;
@@ -46,10 +46,11 @@ class RestoreEpochBaseTest {
   }
 
   private static void assertLeaps(MetadataImage from, MetadataImage to) {
-    assertTrue(to.partition(ORDERS).leaderEpoch() > from.partition(ORDERS).leaderEpoch() + 1_000);
-    assertTrue(
-        to.partition(ORDERS).partitionEpoch() > from.partition(ORDERS).partitionEpoch() + 1_000);
-    assertTrue(to.nextProducerId() > from.nextProducerId() + 1_000_000);
+    assertThat(to.partition(ORDERS).leaderEpoch())
+        .isGreaterThan(from.partition(ORDERS).leaderEpoch() + 1_000);
+    assertThat(to.partition(ORDERS).partitionEpoch())
+        .isGreaterThan(from.partition(ORDERS).partitionEpoch() + 1_000);
+    assertThat(to.nextProducerId()).isGreaterThan(from.nextProducerId() + 1_000_000);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.actor;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -202,7 +203,7 @@ class GroupCoordinatorsTest {
     leads(SELF, 1);
 
     assertEquals(1, joined("a").generation());
-    assertTrue(failures.get() < 0, "it had failed twice");
+    assertThat(failures.get()).as("it had failed twice").isLessThan(0);
   }
 
   @Test
@@ -219,7 +220,7 @@ class GroupCoordinatorsTest {
     member.awaitAssert(
         TIMEOUT,
         () -> {
-          assertTrue(replica.fetches() > 0);
+          assertThat(replica.fetches()).isGreaterThan(0);
           return null;
         });
 
@@ -246,7 +247,7 @@ class GroupCoordinatorsTest {
     member.awaitAssert(
         TIMEOUT,
         () -> {
-          assertTrue(replica.fetches() > fetches);
+          assertThat(replica.fetches()).isGreaterThan(fetches);
           return null;
         });
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ask(joinOf("a")).error());
@@ -262,7 +263,7 @@ class GroupCoordinatorsTest {
     member.awaitAssert(
         TIMEOUT,
         () -> {
-          assertTrue(replica.fetches() > 1);
+          assertThat(replica.fetches()).isGreaterThan(1);
           return null;
         });
 

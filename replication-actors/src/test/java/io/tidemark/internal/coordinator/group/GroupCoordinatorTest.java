@@ -3,6 +3,7 @@ package io.tidemark.internal.coordinator.group;
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.GROUP;
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.numbers;
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.partition;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -112,7 +113,7 @@ class GroupCoordinatorTest {
     coordinator.pass(1_000);
 
     for (CapacityLimit limit : EnumSet.range(CapacityLimit.GROUPS, CapacityLimit.GROUP_OFFSETS)) {
-      assertTrue(memory.usedRatio(limit) > 0, limit.label());
+      assertThat(memory.usedRatio(limit)).as(limit.label()).isNotNaN().isGreaterThan(0);
     }
     coordinator.core.stop();
     assertEquals(0, memory.usedRatio(CapacityLimit.GROUPS));
@@ -207,7 +208,7 @@ class GroupCoordinatorTest {
 
     Assigned after = coordinator.beat("a", 0, 1, 2, 3);
     assertEquals(1, after.generation());
-    assertTrue(after.version() > before.version());
+    assertThat(after.version()).isGreaterThan(before.version());
     assertEquals(Set.of(0, 1, 2, 3), numbers(after));
     assertEquals(30, after.partitions().get(2).offset());
   }
@@ -262,7 +263,7 @@ class GroupCoordinatorTest {
     for (int i = 1; i <= 100 && small.deletedBefore < 0; i++) {
       small.commit("a", 1, 0, i);
     }
-    assertTrue(small.deletedBefore > 0);
+    assertThat(small.deletedBefore).isGreaterThan(0);
 
     small.log.removeIf(record -> record.offset() < small.deletedBefore);
 
@@ -301,7 +302,7 @@ class GroupCoordinatorTest {
       for (int i = 0; i < 60; i++) {
         busy.commit();
       }
-      assertTrue(busy.deletedBefore > 0);
+      assertThat(busy.deletedBefore).isGreaterThan(0);
 
       busy.failOver(2);
 
@@ -324,7 +325,7 @@ class GroupCoordinatorTest {
       busy.commit();
     }
 
-    assertTrue(busy.deletedBefore > 0);
+    assertThat(busy.deletedBefore).isGreaterThan(0);
   }
 
   @Test
@@ -446,7 +447,7 @@ class GroupCoordinatorTest {
     for (int i = 1; i <= 100 && small.deletedBefore < 0; i++) {
       small.ask(new CommitOffsets("another", "", 0, 0, i, some));
     }
-    assertTrue(small.deletedBefore > 0);
+    assertThat(small.deletedBefore).isGreaterThan(0);
 
     small.log.removeIf(record -> record.offset() < small.deletedBefore);
 

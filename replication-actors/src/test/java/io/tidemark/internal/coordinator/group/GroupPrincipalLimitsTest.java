@@ -1,7 +1,7 @@
 package io.tidemark.internal.coordinator.group;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.group.CommittedOffset;
@@ -34,7 +34,7 @@ class GroupPrincipalLimitsTest {
     for (int i = 0; i < 1_000_000 && coordinator.deletedBefore <= first; i++) {
       commit(1, "greedy-0");
     }
-    assertTrue(coordinator.deletedBefore > first);
+    assertThat(coordinator.deletedBefore).isGreaterThan(first);
 
     coordinator.failOver(2);
 

@@ -2,9 +2,9 @@ package io.tidemark.internal.coordinator.group;
 
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.GROUP;
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.numbers;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.Coordinator.StoredRecord;
@@ -298,7 +298,9 @@ class KafkaMembersTest {
 
     for (var stored : coordinator.log) {
       byte[] bytes = GroupRecordCodec.encode(stored.record());
-      assertTrue(bytes.length <= stored.record().estimatedBytes(), stored::toString);
+      assertThat(bytes.length)
+          .as(stored::toString)
+          .isLessThanOrEqualTo(stored.record().estimatedBytes());
     }
   }
 

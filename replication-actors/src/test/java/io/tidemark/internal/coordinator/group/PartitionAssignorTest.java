@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.group;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -77,7 +78,7 @@ class PartitionAssignorTest {
           String owner = owners.get(new PartitionId(topic.getValue().id(), i));
           int least = takers.stream().mapToInt(it -> assignment.get(it).size()).min().orElseThrow();
           assertTrue(takers.contains(owner), what);
-          assertTrue(assignment.get(owner).size() <= least + 1, what);
+          assertThat(assignment.get(owner).size()).as(what).isLessThanOrEqualTo(least + 1);
         }
       }
       assertEquals(subscribedTopics, owners.size(), what);

@@ -1,8 +1,8 @@
 package io.tidemark.internal.coordinator.group;
 
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.GROUP;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
@@ -77,7 +77,8 @@ class WideGroupTest {
   private void failOverWithASmallLog() {
     var sizes =
         coordinator.log.stream().mapToInt(it -> it.record().estimatedBytes()).summaryStatistics();
-    assertTrue(sizes.getMax() < BATCH_BYTES && sizes.getSum() < 100 << 20, sizes::toString);
+    assertThat(sizes.getMax()).as(sizes::toString).isLessThan(BATCH_BYTES);
+    assertThat(sizes.getSum()).as(sizes::toString).isLessThan(100 << 20);
     coordinator.failOver(2);
     assertEquals(MEMBERS, described().members().size());
   }
@@ -124,7 +125,7 @@ class WideGroupTest {
     var second = (GroupResponse.ConsumerAssigned) coordinator.ask(join);
 
     var after = (GroupResponse.Assigned) coordinator.ask(other);
-    assertTrue(second.epoch() > first.epoch());
+    assertThat(second.epoch()).isGreaterThan(first.epoch());
     assertEquals(500, second.partitions().size());
     assertEquals(500, after.partitions().size());
     assertEquals(before.generation(), after.generation());

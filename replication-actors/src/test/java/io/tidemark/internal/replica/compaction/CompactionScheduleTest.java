@@ -5,6 +5,7 @@ import static io.tidemark.internal.replica.CompactedPartition.DAY;
 import static io.tidemark.internal.replica.CompactedPartition.TINY;
 import static io.tidemark.internal.replica.CompactedPartition.builder;
 import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -102,7 +103,7 @@ class CompactionScheduleTest {
       partition.write("a=" + "v".repeat(100_000));
     }
 
-    assertTrue(partition.log(1).liveBytes() < 300_000);
+    assertThat(partition.log(1).liveBytes()).isLessThan(300_000);
   }
 
   private void writeMegabytes(int count) {
@@ -131,7 +132,7 @@ class CompactionScheduleTest {
 
     writeMegabytes(10);
 
-    assertTrue(partition.log(1).liveBytes() < 3_000_000);
+    assertThat(partition.log(1).liveBytes()).isLessThan(3_000_000);
   }
 
   @Test
@@ -155,13 +156,13 @@ class CompactionScheduleTest {
     partition.write("k100=");
     partition.compact(1);
     partition.pass(DAY - MINUTE);
-    assertTrue(partition.records(1).endsWith(" 20:k100="));
+    assertThat(partition.records(1)).endsWith(" 20:k100=");
 
     partition.pass(2 * MINUTE);
     long passes = partition.status(1).passes();
     partition.pass(3 * DAY);
 
-    assertTrue(partition.records(1).endsWith(" 19:k119=1"));
+    assertThat(partition.records(1)).endsWith(" 19:k119=1");
     assertEquals(passes, partition.status(1).passes());
   }
 
@@ -177,8 +178,8 @@ class CompactionScheduleTest {
     long passes = partition.status(1).passes();
     partition.pass(60 * MINUTE);
 
-    assertTrue(partition.records(1).startsWith("1:k101=1"));
-    assertTrue(partition.log(1).firstLiveSequenceNr() > deletion);
+    assertThat(partition.records(1)).startsWith("1:k101=1");
+    assertThat(partition.log(1).firstLiveSequenceNr()).isGreaterThan(deletion);
     assertEquals(passes, partition.status(1).passes());
   }
 
@@ -193,7 +194,7 @@ class CompactionScheduleTest {
 
     partition.pass(MINUTE);
 
-    assertTrue(partition.log(1).firstLiveSequenceNr() > written);
+    assertThat(partition.log(1).firstLiveSequenceNr()).isGreaterThan(written);
   }
 
   @Test
@@ -207,7 +208,7 @@ class CompactionScheduleTest {
       partition.pass(MINUTE);
     }
 
-    assertTrue(partition.status(1).overdueMs() > 0);
+    assertThat(partition.status(1).overdueMs()).isGreaterThan(0);
     assertEquals(
         "the record at offset 1 is not committed, or its transaction is open",
         partition.status(1).overdueReason());

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.leader;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -72,7 +73,7 @@ class LogStartOffsetTrackerTest {
     assertEquals(0, a.start());
     write(2);
 
-    assertTrue(a.start() > enough - 6, a.start() + " of " + enough);
+    assertThat(a.start()).as(a.start() + " of " + enough).isGreaterThan(enough - 6);
   }
 
   @Test

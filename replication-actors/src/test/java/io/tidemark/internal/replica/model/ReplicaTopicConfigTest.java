@@ -3,8 +3,8 @@ package io.tidemark.internal.replica.model;
 import static io.tidemark.internal.replica.ScenarioBatches.TIMESTAMP;
 import static io.tidemark.internal.replica.ScenarioBatches.batch;
 import static io.tidemark.internal.replica.ScenarioBatches.batchAt;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
@@ -60,7 +60,7 @@ class ReplicaTopicConfigTest {
     scenario.settle();
 
     assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION, scenario.errorOf(foreign));
-    assertTrue(scenario.answerTo(foreign).message().contains("internal topic"));
+    assertThat(scenario.answerTo(foreign).message()).contains("internal topic");
     assertEquals(ErrorCode.NONE, scenario.errorOf(own));
     assertEquals(1, a.end());
   }

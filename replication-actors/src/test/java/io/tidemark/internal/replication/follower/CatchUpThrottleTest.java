@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.follower;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -143,7 +144,7 @@ class CatchUpThrottleTest {
 
     fetchAndAnswer();
     scenario.persisted(B);
-    assertTrue(b.end() < a.highWatermark());
+    assertThat(b.end()).isLessThan(a.highWatermark());
     fetchAndAnswer();
     scenario.persisted(B);
     scenario.settle();
@@ -172,7 +173,7 @@ class CatchUpThrottleTest {
     long deadline = a.core.nextDeadline(scenario.now());
     scenario.pass((deadline - scenario.now()) / ReplicaScenario.MS + 1);
 
-    assertTrue(deadline <= scenario.now());
+    assertThat(deadline).isLessThanOrEqualTo(scenario.now());
     assertEquals(7, a.highWatermark());
     assertEquals(ErrorCode.NONE, scenario.answerTo(token).error());
   }

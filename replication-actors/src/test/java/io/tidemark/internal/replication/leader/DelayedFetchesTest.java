@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.leader;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -117,9 +118,8 @@ class DelayedFetchesTest {
     long second = fetch(B, 2, 1, minBytes);
     fetch(C, 2, 1, 1);
     assertNull(scenario.fetchedBy(second));
-    assertTrue(
-        scenario.replica(A).core.nextDeadline(scenario.now())
-            <= scenario.now() + millis * ReplicaScenario.MS);
+    assertThat(scenario.replica(A).core.nextDeadline(scenario.now()))
+        .isLessThanOrEqualTo(scenario.now() + millis * ReplicaScenario.MS);
     scenario.pass(millis - 1);
     assertNull(scenario.fetchedBy(second));
     scenario.pass(1);

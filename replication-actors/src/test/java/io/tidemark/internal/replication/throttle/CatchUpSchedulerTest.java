@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.throttle;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -29,7 +30,7 @@ class CatchUpSchedulerTest {
 
     long again = turns.opensAt("c", now);
 
-    assertTrue(again > now);
+    assertThat(again).isGreaterThan(now);
     assertTrue(asks("a"), "it goes on");
   }
 
@@ -56,11 +57,11 @@ class CatchUpSchedulerTest {
     long last = 0;
     for (int i = 0; i < 1_000; i++) {
       long pause = turns.opensAt(i, now) - now;
-      assertTrue(pause >= last);
+      assertThat(pause).isGreaterThanOrEqualTo(last);
       last = pause;
     }
 
-    assertTrue(first <= 20 * MS);
+    assertThat(first).isLessThanOrEqualTo(20 * MS);
     assertEquals(1_000 * MS, last);
   }
 
@@ -130,7 +131,7 @@ class CatchUpSchedulerTest {
     }
     long end = now + 3_600_000 * MS;
     while (!due.isEmpty()) {
-      assertTrue(now < end, "seed " + seed + ": " + due.size() + " still wait");
+      assertThat(now).as("seed " + seed + ": " + due.size() + " still wait").isLessThan(end);
       List<Integer> requesting = new ArrayList<>(due.keySet());
       requesting.removeIf(who -> due.get(who) > now);
       int fetching = 0;
@@ -148,7 +149,7 @@ class CatchUpSchedulerTest {
           due.put(who, now + (5 + random.nextInt(200)) * MS);
         }
       }
-      assertTrue(fetching <= most * 2, "seed " + seed);
+      assertThat(fetching).as("seed " + seed).isLessThanOrEqualTo(most * 2);
       now += MS;
     }
   }

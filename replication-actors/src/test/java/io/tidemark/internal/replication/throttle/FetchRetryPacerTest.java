@@ -1,7 +1,7 @@
 package io.tidemark.internal.replication.throttle;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.replication.ReplicaScenario;
 import org.junit.jupiter.api.Test;
@@ -32,10 +32,11 @@ class FetchRetryPacerTest {
       scenario.pump();
     }
     long now = scenario.now();
-    assertTrue(scenario.replica(FOLLOWER).core.nextDeadline(now) > now + 500 * ReplicaScenario.MS);
+    assertThat(scenario.replica(FOLLOWER).core.nextDeadline(now))
+        .isGreaterThan(now + 500 * ReplicaScenario.MS);
 
     long other = scenario.replica(FOLLOWER).throttle.retries().reserve(LEADER, now);
 
-    assertTrue(other <= now + FetchRetryPacer.SPACING_NANOS);
+    assertThat(other).isLessThanOrEqualTo(now + FetchRetryPacer.SPACING_NANOS);
   }
 }

@@ -1,7 +1,7 @@
 package io.tidemark.internal.replication.throttle;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.log.compaction.CleanerSizes;
 import java.util.List;
@@ -48,17 +48,17 @@ class ReplicaWaitQueueTest {
   void replicas_that_wait_for_the_cleaner_are_not_searched_and_ask_seldom() {
     CleanerPermit turn = new CleanerPermit(CleanerSizes.DEFAULT);
 
-    assertTrue(requestsPerSecond(turn::await) < REPLICAS / 5);
+    assertThat(requestsPerSecond(turn::await)).isLessThan(REPLICAS / 5);
     replicas.forEach(turn::leave);
 
-    assertTrue(comparisons <= REPLICAS, comparisons + " comparisons");
+    assertThat(comparisons).as(comparisons + " comparisons").isLessThanOrEqualTo(REPLICAS);
   }
 
   @Test
   void replicas_that_wait_to_catch_up_ask_seldom() {
     CatchUpScheduler turns = new CatchUpScheduler(1);
 
-    assertTrue(requestsPerSecond(it -> turns.opensAt(it, 0)) < REPLICAS / 2);
+    assertThat(requestsPerSecond(it -> turns.opensAt(it, 0))).isLessThan(REPLICAS / 2);
   }
 
   @Test
@@ -72,7 +72,7 @@ class ReplicaWaitQueueTest {
       if (place <= ReplicaWaitQueue.COUNTED_PLACES) {
         assertEquals(place, told);
       }
-      assertTrue(told >= place && told < REPLICAS / 2);
+      assertThat(told).isGreaterThanOrEqualTo(place).isLessThan(REPLICAS / 2);
     }
   }
 }

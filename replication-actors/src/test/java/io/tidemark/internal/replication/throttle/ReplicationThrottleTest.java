@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.throttle;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -95,7 +96,7 @@ class ReplicationThrottleTest {
     long parked = fetch(B, 5, 60_000);
 
     long next = a.core.nextDeadline(scenario.now());
-    assertTrue(next < scenario.now() + 5_000 * ReplicaScenario.MS);
+    assertThat(next).isLessThan(scenario.now() + 5_000 * ReplicaScenario.MS);
     scenario.pass((next - scenario.now()) / ReplicaScenario.MS + 1);
 
     assertTrue(hasRecords(parked));
@@ -120,7 +121,8 @@ class ReplicationThrottleTest {
 
     long reader = scenario.read(B, 0, 0);
     assertEquals(ErrorCode.NONE, scenario.fetchedBy(reader).error());
-    assertTrue(b.core.nextDeadline(scenario.now()) > scenario.now() + 3_000 * ReplicaScenario.MS);
+    assertThat(b.core.nextDeadline(scenario.now()))
+        .isGreaterThan(scenario.now() + 3_000 * ReplicaScenario.MS);
     scenario.pass(2_500);
     assertTrue(scenario.network.isEmpty());
     scenario.pass(2_500);

@@ -1,7 +1,7 @@
 package io.tidemark.internal.replication.throttle;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
 
@@ -13,7 +13,10 @@ class TokenBucketTest {
 
   private void assertOpensAfter(long nanos, long now) {
     long opens = bucket.opensAt(now);
-    assertTrue(opens > now + nanos - 2 && opens <= now + nanos + 2, () -> "opens at " + opens);
+    assertThat(opens)
+        .as(() -> "opens at " + opens)
+        .isGreaterThan(now + nanos - 2)
+        .isLessThanOrEqualTo(now + nanos + 2);
   }
 
   @Test
@@ -22,7 +25,7 @@ class TokenBucketTest {
 
     assertEquals(START, bucket.opensAt(START));
     bucket.take(1, START);
-    assertTrue(bucket.opensAt(START) > START);
+    assertThat(bucket.opensAt(START)).isGreaterThan(START);
   }
 
   @Test
@@ -55,7 +58,7 @@ class TokenBucketTest {
       passed += 70;
     }
 
-    assertTrue(passed > 99_000 && passed < 102_000, "passed " + passed);
+    assertThat(passed).as("passed " + passed).isGreaterThan(99_000).isLessThan(102_000);
   }
 
   @Test

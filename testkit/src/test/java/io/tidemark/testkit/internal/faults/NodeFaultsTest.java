@@ -5,10 +5,10 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.ActorSystem;
 import io.tidemark.jvm.JavaCommand;
@@ -123,7 +123,7 @@ class NodeFaultsTest {
     awaitFollowed();
     long earliest = System.currentTimeMillis() + DAY.toMillis();
 
-    assertTrue(Long.parseLong(ask("clock")) >= earliest);
+    assertThat(Long.parseLong(ask("clock"))).isGreaterThanOrEqualTo(earliest);
   }
 
   @Test

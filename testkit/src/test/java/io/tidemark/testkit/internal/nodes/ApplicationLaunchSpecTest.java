@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.nodes;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -43,7 +44,7 @@ class ApplicationLaunchSpecTest {
   void a_release_comes_first_on_the_class_path_and_must_exist(@TempDir Path release) {
     ApplicationLaunchSpec counter = ApplicationLaunchSpec.of(Counter.class);
 
-    assertTrue(counter.withRelease(release).classPath().startsWith(release.toString()));
+    assertThat(counter.withRelease(release).classPath()).startsWith(release.toString());
     assertThrows(
         IllegalArgumentException.class, () -> counter.withRelease(release.resolve("v2.jar")));
   }

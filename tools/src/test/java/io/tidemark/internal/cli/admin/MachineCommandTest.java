@@ -1,6 +1,7 @@
 package io.tidemark.internal.cli.admin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -132,7 +133,7 @@ class MachineCommandTest {
     run(1, "later", "--discard", "pay");
     run(Main.USAGE, "--discard", "pay");
     run(Main.USAGE, "ann", "--discard-messages-to", "removed");
-    assertTrue(run(0, "--discard-messages-to", "removed").contains("Discarded 0 messages"));
+    assertThat(run(0, "--discard-messages-to", "removed")).contains("Discarded 0 messages");
 
     MachineSet<?, Long> fixed = deploy(newer(false));
     for (String id : kept) {
@@ -140,7 +141,7 @@ class MachineCommandTest {
     }
     awaitParked(0);
     assertShows("ann", "messages: none", "Charged {}");
-    assertTrue(run(0, "ann", "--json").contains("\"state\":\"1\""));
+    assertThat(run(0, "ann", "--json")).contains("\"state\":\"1\"");
     assertEquals(0, join(fixed.refFor(GONE).ask(new Get())));
   }
 }

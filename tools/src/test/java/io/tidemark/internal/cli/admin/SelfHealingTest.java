@@ -1,6 +1,7 @@
 package io.tidemark.internal.cli.admin;
 
 import static io.tidemark.testkit.NumberedRecords.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
@@ -142,10 +143,12 @@ public class SelfHealingTest {
   private void awaitSeen(int id, int witness) {
     RegisteredBroker node = imageOn(id).brokers().get(id);
     cluster.awaitAssert(
-        () -> assertTrue(imageOn(witness).nodes().seenOffset(node.directoryId()) > node.epoch()));
+        () ->
+            assertThat(imageOn(witness).nodes().seenOffset(node.directoryId()))
+                .isGreaterThan(node.epoch()));
     // The next record stores the high watermark.
     long offset = imageOn(witness).nextOffset();
-    cluster.awaitAssert(() -> assertTrue(imageOn(witness).nextOffset() > offset));
+    cluster.awaitAssert(() -> assertThat(imageOn(witness).nextOffset()).isGreaterThan(offset));
   }
 
   public static void copy(Path from, Path to) throws IOException {
@@ -230,16 +233,18 @@ public class SelfHealingTest {
       awaitStatus(6, "24 moves wait, because moves are paused", "(no storage)");
       load.report("while nodes start");
       int started = load.count();
-      cluster.awaitAssert(() -> assertTrue(load.count() > started + 200));
+      cluster.awaitAssert(() -> assertThat(load.count()).isGreaterThan(started + 200));
       load.report("before the moves");
 
       throttle(Map.of(RuntimeSettings.FOLLOWER_RATE, "1"));
       await(admin.resumeMoves());
       awaitStatus(3, "The new replicas still lack");
       int throttled = load.count();
-      cluster.awaitAssert(() -> assertTrue(load.count() > throttled + 100));
+      cluster.awaitAssert(() -> assertThat(load.count()).isGreaterThan(throttled + 100));
       // Bytes count when they arrive. So any of the first 20 moves may end, but not the later four.
-      assertTrue(ClusterHealth.moving(imageOn(3)) > 0, "the throttle holds no move back");
+      assertThat(ClusterHealth.moving(imageOn(3)))
+          .as("the throttle holds no move back")
+          .isGreaterThan(0);
       throttle(Map.of());
       cluster.awaitAssert(
           () -> {
@@ -297,7 +302,7 @@ public class SelfHealingTest {
     List<ActorSystem<Void>> old = Stream.of(1, 2).map(cluster::start).toList();
     for (int id : List.of(1, 2)) {
       await(old.get(id - 1).getWhenTerminated());
-      assertTrue(DirectoryIdentity.read(cluster.directoryOf(id)).generation() > 0);
+      assertThat(DirectoryIdentity.read(cluster.directoryOf(id)).generation()).isGreaterThan(0);
     }
   }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.internal.cli.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -22,10 +22,10 @@ class ProgressBarTest {
     progress.show("reading", 0, 3);
     progress.end();
 
-    assertTrue(lines()[0].equals("sending: 0 of 1000"), written::toString);
+    assertThat(lines()[0]).as(written::toString).isEqualTo("sending: 0 of 1000");
     assertEquals("reading: 0 of 3", lines()[lines().length - 1]);
-    assertTrue(lines().length < 100, written::toString);
-    assertTrue(written.toString(UTF_8).indexOf('\r') < 0);
+    assertThat(lines().length).as(written::toString).isLessThan(100);
+    assertThat(written.toString(UTF_8).indexOf('\r')).isLessThan(0);
   }
 
   @Test

@@ -4,6 +4,7 @@ import static io.tidemark.client.internal.core.producer.ProducerFixture.SETTINGS
 import static io.tidemark.client.internal.core.producer.ProducerFixture.batchOf;
 import static io.tidemark.client.internal.core.producer.ProducerFixture.lingering;
 import static io.tidemark.client.internal.core.producer.ProducerFixture.sequences;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -116,7 +117,10 @@ class ProducerCoreTest {
       }
       producer.pass(10);
     }
-    assertTrue(attempts >= 10 && attempts <= 30, attempts + " attempts");
+    assertThat(attempts)
+        .as(attempts + " attempts")
+        .isGreaterThanOrEqualTo(10)
+        .isLessThanOrEqualTo(30);
     producer.sent();
 
     producer.leader(2, 2);

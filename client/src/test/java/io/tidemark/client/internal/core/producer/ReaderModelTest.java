@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.producer;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -224,7 +225,7 @@ class ReaderModelTest {
           perform(reader.find(Position.EARLIEST, -1, now));
         } else if (effect instanceof ReaderEffect.Truncated truncated) {
           truncations++;
-          assertTrue(truncated.divergesAt() < position, truncated::toString);
+          assertThat(truncated.divergesAt()).as(truncated::toString).isLessThan(position);
           position = truncated.divergesAt();
           lastEpoch = truncated.lastEpoch();
           read();

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.session;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -82,7 +83,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
     for (; now < 10 * SECOND; now += SECOND / 50) {
       core.timePassed(now);
     }
-    assertTrue(lookUps < 50, lookUps + " look-ups");
+    assertThat(lookUps).as(lookUps + " look-ups").isLessThan(50);
 
     described(new UUID(1, 1));
     int refused = 0;
@@ -95,7 +96,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
       }
       core.timePassed(now);
     }
-    assertTrue(refused > 20 && refused < 50, refused + " requests");
+    assertThat(refused).as(refused + " requests").isGreaterThan(20).isLessThan(50);
   }
 
   @Test
@@ -161,7 +162,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
       core.flush(now);
     }
 
-    assertTrue(replies > 140, replies + " of 200 commands have succeeded");
+    assertThat(replies).as(replies + " of 200 commands have succeeded").isGreaterThan(140);
   }
 
   @Test
@@ -180,7 +181,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
 
     assertEquals(List.of(SessionRequest.TOO_MANY_WATCHES), failures);
     assertEquals(Kind.READ, requests.getLast().request().kind());
-    assertTrue(requests.size() < 1_000, requests.size() + " requests");
+    assertThat(requests.size()).as(requests.size() + " requests").isLessThan(1_000);
   }
 
   @Test

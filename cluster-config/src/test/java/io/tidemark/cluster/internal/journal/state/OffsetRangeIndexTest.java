@@ -1,7 +1,7 @@
 package io.tidemark.cluster.internal.journal.state;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.cluster.internal.journal.IndexKey;
 import io.tidemark.cluster.internal.journal.StreamId;
@@ -27,7 +27,7 @@ class OffsetRangeIndexTest {
     OffsetRangeIndex index = new OffsetRangeIndex();
     index.read(new FieldReader(out.toBuffer()));
 
-    assertTrue(out.toBuffer().remaining() < 12 * OffsetRangeIndex.MAX_RANGES);
+    assertThat(out.toBuffer().remaining()).isLessThan(12 * OffsetRangeIndex.MAX_RANGES);
     for (int i = 0; i < 200_000; i++) {
       assertEquals(100L * i, index.next(List.of(termAt(i)), 100L * i).start());
     }

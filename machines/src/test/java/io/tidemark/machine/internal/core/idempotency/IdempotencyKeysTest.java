@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.idempotency;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -155,7 +156,7 @@ class IdempotencyKeysTest {
       assertFalse(keys.mayBeUsed(name(i)));
       use(i);
     }
-    assertTrue(memory.used(MemoryCategory.KEYS) <= 9 * 864_000);
+    assertThat(memory.used(MemoryCategory.KEYS)).isLessThanOrEqualTo(9 * 864_000);
     assertEquals(name(0), repeat(0, PAY));
 
     pass(DAY_MS);

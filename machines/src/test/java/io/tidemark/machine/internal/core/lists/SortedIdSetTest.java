@@ -1,7 +1,7 @@
 package io.tidemark.machine.internal.core.lists;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
@@ -51,7 +51,7 @@ class SortedIdSetTest {
   void a_numbered_id_takes_under_ten_bytes_and_a_page_ends_at_its_size() {
     IntStream.range(10_000, 20_000).forEach(it -> ids.set("customers/europe/" + it, true));
 
-    assertTrue(memory.bytes() < 100_000, () -> memory.bytes() + " bytes");
+    assertThat(memory.bytes()).as(() -> memory.bytes() + " bytes").isLessThan(100_000);
     assertEquals(5, ids.page("", "", 1_000, 100).ids().size());
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.messaging;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -185,7 +186,8 @@ class MessagesTest {
     b.restart();
     leaders.pass(100);
 
-    List.copyOf(leaders.deliveries).forEach(it -> assertTrue(leaders.deliver(it).position() > 0));
+    List.copyOf(leaders.deliveries)
+        .forEach(it -> assertThat(leaders.deliver(it).position()).isGreaterThan(0));
 
     assertEquals("pqr/123", b.state("y") + "/" + a.state("x"));
   }
@@ -280,7 +282,7 @@ class MessagesTest {
       IntStream.range(0, 20)
           .forEach(i -> a.command("x", new Send("c", "y" + i % 10, "" + i / 10, 1)));
       leaders.pass(6_000);
-      assertTrue(a.status().messages().waiting().get("c").contains("no node has started"));
+      assertThat(a.status().messages().waiting().get("c")).contains("no node has started");
       assertEquals(6_000, a.status().messages().oldestPendingMs());
       a.compact();
       a.restart();
@@ -352,8 +354,8 @@ class MessagesTest {
       leaders.pass(i % 100 == 0 ? 50 : 0);
     }
     leaders.pass(1_000);
-    assertTrue(b.status().machines() < 1_500, b.status().machines() + " machines");
-    assertTrue(b.status().oldestParked().reason().contains("no memory"));
+    assertThat(b.status().machines()).as(b.status().machines() + " machines").isLessThan(1_500);
+    assertThat(b.status().oldestParked().reason()).contains("no memory");
 
     leaders.memory = MemoryBudget.unlimited();
     b.restart();
@@ -379,8 +381,8 @@ class MessagesTest {
                             .thenReply(now -> true)));
     a.command("x", new Announce("y"));
     leaders.pass(8_000);
-    assertTrue(left[0] > 0);
-    assertTrue(b.status().messages().waiting().get("b").contains("no memory"));
+    assertThat(left[0]).isGreaterThan(0);
+    assertThat(b.status().messages().waiting().get("b")).contains("no memory");
 
     long sent = 1 + 2 * (b.status().commands() - b.status().failedCommands());
     left[0] = 0;

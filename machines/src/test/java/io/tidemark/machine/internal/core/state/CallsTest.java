@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.state;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -167,7 +168,7 @@ class CallsTest {
     assertTrue(mails == 6 || mails == 7, mails + " attempts");
     assertEquals(records, orders.log.size());
     assertEquals(new ExternalCallsStatus(1, 60_000), orders.status().calls());
-    assertTrue(orders.status().oldestParked().reason().contains("a bug"));
+    assertThat(orders.status().oldestParked().reason()).contains("a bug");
     hasBug = false;
     assertEnds("", 0);
   }
@@ -181,7 +182,7 @@ class CallsTest {
 
     leaders.pass(750);
 
-    assertTrue(mails > 55 && mails < 95, mails + " attempts");
+    assertThat(mails).as(mails + " attempts").isGreaterThan(55).isLessThan(95);
   }
 
   @Test
@@ -284,7 +285,7 @@ class CallsTest {
   void a_result_that_is_too_large_to_park_fails_only_its_attempt() {
     charge("a");
     answer(0, "x".repeat(2 << 20));
-    assertTrue(orders.status().oldestParked().reason().contains("too large to park"));
+    assertThat(orders.status().oldestParked().reason()).contains("too large to park");
     leaders.pass(1_000);
 
     answer(1, "paid");
@@ -406,7 +407,7 @@ class CallsTest {
     charge("a");
 
     assertEquals(List.of(2, 1), List.of(blocked.size(), charges.size()));
-    assertTrue(orders.status().oldestParked().reason().contains("still blocks"));
+    assertThat(orders.status().oldestParked().reason()).contains("still blocks");
     blocked.get(0).run();
     answer(1, "late");
     assertEquals("late", orders.state("blocks"));
@@ -460,7 +461,7 @@ class CallsTest {
     leaders.calls = ExternalCalls.none();
     orders.update(type());
     leaders.pass(500);
-    assertTrue(orders.status().oldestParked().reason().contains("ExternalCalls.on(Charge.class"));
+    assertThat(orders.status().oldestParked().reason()).contains("ExternalCalls.on(Charge.class");
 
     leaders.calls = newer;
     orders.update(type());
@@ -492,13 +493,11 @@ class CallsTest {
           return it;
         };
 
-    assertTrue(act("a", ignoresBuilder).reason().contains("would lose the call 'mail'"));
-    assertTrue(
-        act("a", it -> ignoresBuilder.apply(it).cancelTimer("t")).reason().contains("would lose"));
-    assertTrue(
-        act("a", it -> it.call("k", new Mail()).call("k", new Mail()))
-            .reason()
-            .contains("two calls"));
+    assertThat(act("a", ignoresBuilder).reason()).contains("would lose the call 'mail'");
+    assertThat(act("a", it -> ignoresBuilder.apply(it).cancelTimer("t")).reason())
+        .contains("would lose");
+    assertThat(act("a", it -> it.call("k", new Mail()).call("k", new Mail())).reason())
+        .contains("two calls");
   }
 
   @Test
@@ -519,8 +518,8 @@ class CallsTest {
     leaders.pass(100);
 
     assertEquals(ErrorCode.HANDLER_FAILED, orders.command("a", new Drop(false)).error());
-    assertTrue(orders.command("a", new Drop(false)).reason().contains("the message Expire"));
-    assertTrue(orders.command("a", new Drop(true)).reason().contains("would lose the event Noted"));
+    assertThat(orders.command("a", new Drop(false)).reason()).contains("the message Expire");
+    assertThat(orders.command("a", new Drop(true)).reason()).contains("would lose the event Noted");
     assertEnds("", 0);
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.state;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -193,7 +194,7 @@ class MachineInstanceTest {
     part(MachineRecords.CHUNK, "a");
     event("y");
     assertNull(state());
-    assertTrue(follower.status().problems().get("a").contains("NoClassDefFoundError"));
+    assertThat(follower.status().problems().get("a")).contains("NoClassDefFoundError");
 
     part(MachineRecords.END, "!");
 

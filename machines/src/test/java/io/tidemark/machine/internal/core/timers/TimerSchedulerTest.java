@@ -1,8 +1,8 @@
 package io.tidemark.machine.internal.core.timers;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryCategory;
@@ -52,7 +52,7 @@ class TimerSchedulerTest {
         it -> {
           var first = Collections.min(expected.entrySet(), Map.Entry.comparingByValue());
           assertEquals(first, Map.entry(it.id(), it.timer().atMs()));
-          assertTrue(expected.remove(it.id()) <= leader.clockMs);
+          assertThat(expected.remove(it.id())).isLessThanOrEqualTo(leader.clockMs);
         };
     for (int i = 0; i < 8_000; i++) {
       long atMs = leader.clockMs + 1 + random.nextInt(300);
@@ -87,7 +87,7 @@ class TimerSchedulerTest {
     assertEquals(4, leader.mailbox.size());
     leader.pass(0);
     assertEquals(200, leader.fired.size());
-    assertTrue(leader.memory.used(MemoryCategory.TIMERS) < 1_024);
+    assertThat(leader.memory.used(MemoryCategory.TIMERS)).isLessThan(1_024);
   }
 
   @Test
@@ -98,7 +98,7 @@ class TimerSchedulerTest {
 
     leader.tick(10);
     assertEquals("m1", leader.fired.get(0));
-    assertTrue(leader.mailbox.size() > 50);
+    assertThat(leader.mailbox.size()).isGreaterThan(50);
 
     leader.pass(0);
     assertEquals(IntStream.range(1, 100).mapToObj(i -> "m" + i).toList(), leader.fired);
@@ -110,8 +110,8 @@ class TimerSchedulerTest {
     MachineFailure refusal = assertThrows(MachineFailure.class, () -> start(20_000, 0));
     assertEquals(ErrorCode.MEMORY_FULL, refusal.error);
     leader.commit();
-    assertTrue(
-        leader.memory.used(MemoryCategory.TIMERS) < leader.memory.limit(MemoryCategory.TIMERS));
+    assertThat(leader.memory.used(MemoryCategory.TIMERS))
+        .isLessThan(leader.memory.limit(MemoryCategory.TIMERS));
     assertThrows(MachineFailure.class, () -> leader.change(timer(-1, 5, -1, 0)));
 
     leader.change(timer(0, 5, -1, 0));
@@ -129,7 +129,7 @@ class TimerSchedulerTest {
     while (!leader.mailbox.isEmpty()) {
       long before = leader.clockMs;
       leader.handleWaiting();
-      assertTrue(leader.clockMs - before <= 20);
+      assertThat(leader.clockMs - before).isLessThanOrEqualTo(20);
     }
     assertEquals(500, leader.fired.size());
   }

@@ -349,7 +349,7 @@ class ClusterStatusReportTest {
 
     runs(3, false, 0, 0, 1);
     assertOnly(Kind.MACHINE_FAILED, "1 machine of type 'show'. Machine 'hamlet': no handler");
-    assertFalse(status().withoutData().toString().matches("(?s).*(hamlet|no handler).*"));
+    assertThat(status().withoutData().toString()).doesNotMatch("(?s).*(hamlet|no handler).*");
     assertEquals(2, status().machines().get(0).loaded());
     runs(3, false, 0, 1, 0);
     assertOnly(Kind.MACHINE_DIVERGED, "On node 3, machines of type 'show' differed");
@@ -360,7 +360,7 @@ class ClusterStatusReportTest {
     assertOnly(
         Kind.WORK_PARKED,
         "2 work items of type 'show'. The timer 'end' of machine 'hamlet' fails: no handler");
-    assertFalse(status().withoutData().toString().matches("(?s).*(hamlet|no handler).*"));
+    assertThat(status().withoutData().toString()).doesNotMatch("(?s).*(hamlet|no handler).*");
     parked = null;
     messages = new MessagesStatus(4, 0, 9_000, Map.of("stock", "not started"));
     runs(3, true, 0, 0, 0);

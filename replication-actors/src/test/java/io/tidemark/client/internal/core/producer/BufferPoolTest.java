@@ -1,9 +1,9 @@
 package io.tidemark.client.internal.core.producer;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.internal.core.producer.ProducerEffect.SendBatch;
 import io.tidemark.common.Compression;
@@ -38,7 +38,9 @@ class BufferPoolTest {
     for (int bytes = 1; bytes < 3 * BufferPool.MAX_FREE_BYTES; bytes = bytes * 3 / 2 + 1) {
       pool.give(new byte[bytes]);
       byte[] array = pool.take(bytes);
-      assertTrue(array.length >= bytes, bytes + " bytes, " + array.length + " taken");
+      assertThat(array.length)
+          .as(bytes + " bytes, " + array.length + " taken")
+          .isGreaterThanOrEqualTo(bytes);
       pool.give(array);
     }
   }

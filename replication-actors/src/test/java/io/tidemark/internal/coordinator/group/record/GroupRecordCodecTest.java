@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.group.record;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -41,7 +42,9 @@ class GroupRecordCodecTest {
     for (GroupRecord record : RECORDS) {
       byte[] bytes = GroupRecordCodec.encode(record);
       assertEquals(record, GroupRecordCodec.decode(bytes));
-      assertTrue(bytes.length <= record.estimatedBytes(), () -> record + ": " + bytes.length);
+      assertThat(bytes.length)
+          .as(() -> record + ": " + bytes.length)
+          .isLessThanOrEqualTo(record.estimatedBytes());
     }
   }
 
@@ -71,9 +74,9 @@ class GroupRecordCodecTest {
 
   @Test
   void bytes_that_are_not_a_record_are_rejected_with_a_reason() {
-    assertTrue(message(new byte[0]).contains("empty"));
-    assertTrue(message(new byte[] {9, 1}).contains("version 9"));
-    assertTrue(message(new byte[] {1, 1}).contains("not a group record"));
+    assertThat(message(new byte[0])).contains("empty");
+    assertThat(message(new byte[] {9, 1})).contains("version 9");
+    assertThat(message(new byte[] {1, 1})).contains("not a group record");
   }
 
   @Test
@@ -116,6 +119,6 @@ class GroupRecordCodecTest {
             List.of(new Member("m", 1, List.of("€".repeat(249)), 1_000, List.of(), List.of())),
             0,
             List.of());
-    assertTrue(GroupRecordCodec.encode(record).length <= record.estimatedBytes());
+    assertThat(GroupRecordCodec.encode(record).length).isLessThanOrEqualTo(record.estimatedBytes());
   }
 }
