@@ -8,7 +8,7 @@ import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.backup.context.BackupResponses;
-import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
@@ -40,11 +40,7 @@ class BackupBeforeTopicDeletionTest extends QuietPort {
   private ControllerResponse backup = BackupResponses.running(new BackupProgress("", 0, 0));
   private final BackupBeforeTopicDeletion deletions =
       new BackupBeforeTopicDeletion(
-          this,
-          rounds,
-          new BackupSettings(true, 1_000, 1_000, 1_000, 200, 1_000, ""),
-          () -> null,
-          () -> () -> backup);
+          this, rounds, BackupSchedules.EVERY_SECOND, () -> null, () -> () -> backup);
   private final Deque<Long> questions = new ArrayDeque<>();
   private long uploaded;
   private String failure = "";

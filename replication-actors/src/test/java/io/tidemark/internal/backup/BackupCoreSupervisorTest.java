@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
 import io.tidemark.internal.protocol.UnexpectedServerError;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -19,8 +19,7 @@ import org.junit.jupiter.api.Test;
 class BackupCoreSupervisorTest extends QuietPort {
   private final List<RuntimeException> faults = new ArrayList<>();
   private final BackupCoreSupervisor runs =
-      new BackupCoreSupervisor(
-          new BackupSettings(true, 1_000, 1_000, 1_000, 200, 1_000, ""), this, faults::add);
+      new BackupCoreSupervisor(BackupSchedules.EVERY_SECOND, this, faults::add);
 
   private ErrorCode ask(int call, BackupTask.Kind kind) {
     return runs.asked(

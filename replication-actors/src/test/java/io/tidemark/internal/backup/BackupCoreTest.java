@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.MemoryStore;
-import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -22,8 +22,7 @@ import org.junit.jupiter.api.Test;
 /** A controller whose store answers only when the test says so. */
 class BackupCoreTest extends QuietPort {
   private final Deque<Runnable> storeCalls = new ArrayDeque<>();
-  private final BackupCore core =
-      new BackupCore(new BackupSettings(true, 1_000, 1_000, 1_000, 200, 1_000, ""), this);
+  private final BackupCore core = new BackupCore(BackupSchedules.EVERY_SECOND, this);
 
   @Override
   public <T> void offload(

@@ -83,7 +83,14 @@ class ManyUploadsTest extends QuietPort {
             }
           });
   private final BackupSettings settings =
-      new BackupSettings(true, 60_000, Long.MAX_VALUE, 0, 200, INTERVAL_MS, "");
+      new BackupSettings(
+          /* enabled= */ true,
+          /* intervalMs= */ 60_000,
+          /* retentionMs= */ Long.MAX_VALUE,
+          /* overdueMs= */ 0,
+          /* holdMs= */ 200,
+          INTERVAL_MS,
+          /* newClusterAddress= */ "");
   private final BackupHealth health = new BackupHealth(this, settings);
   private final ObjectMergeScheduler merges =
       new ObjectMergeScheduler(this, settings, health, Assertions::fail);

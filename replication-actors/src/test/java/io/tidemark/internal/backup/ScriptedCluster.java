@@ -41,7 +41,14 @@ import java.util.stream.Stream;
  */
 public final class ScriptedCluster extends QuietPort {
   public static final BackupSettings SETTINGS =
-      new BackupSettings(true, 1_000, 10_000, 20_000, 200, 1_000, "moved:1");
+      new BackupSettings(
+          /* enabled= */ true,
+          /* intervalMs= */ 1_000,
+          /* retentionMs= */ 10_000,
+          /* overdueMs= */ 20_000,
+          /* holdMs= */ 200,
+          /* uploadIntervalMs= */ 1_000,
+          "moved:1");
   private static final long TICK_MS = 50;
   private static final AtomicLong IDS = new AtomicLong();
 

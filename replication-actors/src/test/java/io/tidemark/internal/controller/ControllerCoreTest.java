@@ -180,7 +180,11 @@ class ControllerCoreTest {
   void pending_answers_are_bounded_and_brokers_keep_their_sessions_at_the_bound() {
     ControllerFixture controller =
         new ControllerFixture(
-            new ControllerSettings(Duration.ofSeconds(2), 2, Duration.ofSeconds(30), Map.of()));
+            new ControllerSettings(
+                Duration.ofSeconds(2),
+                /* maxPendingReplies= */ 2,
+                Duration.ofSeconds(30),
+                Map.of()));
     controller.start(1);
     controller.holdCommits();
     controller.post(new InitProducerId());

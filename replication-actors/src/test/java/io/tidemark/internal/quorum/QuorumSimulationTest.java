@@ -21,10 +21,28 @@ class QuorumSimulationTest {
 
   /** Shows states between two batches that a larger answer would skip. */
   private static final QuorumSettings ONE_BATCH_A_FETCH =
-      new QuorumSettings(300, 500, 200, 100, 20, 100, 100, 500, 0);
+      new QuorumSettings(
+          /* electionTimeoutMs= */ 300,
+          /* fetchTimeoutMs= */ 500,
+          /* requestTimeoutMs= */ 200,
+          /* fetchMaxWaitMs= */ 100,
+          /* retryBackoffMs= */ 20,
+          /* helloIntervalMs= */ 100,
+          /* fetchMaxBytes= */ 100,
+          /* snapshotIntervalBytes= */ 500,
+          /* singleNodeBootstrapDelayMs= */ 0);
 
   private static final QuorumSettings MANY_SNAPSHOTS =
-      new QuorumSettings(500, 1_000, 400, 250, 50, 200, 1 << 10, 1_000, 0);
+      new QuorumSettings(
+          /* electionTimeoutMs= */ 500,
+          /* fetchTimeoutMs= */ 1_000,
+          /* requestTimeoutMs= */ 400,
+          /* fetchMaxWaitMs= */ 250,
+          /* retryBackoffMs= */ 50,
+          /* helloIntervalMs= */ 200,
+          /* fetchMaxBytes= */ 1 << 10,
+          /* snapshotIntervalBytes= */ 1_000,
+          /* singleNodeBootstrapDelayMs= */ 0);
 
   private int snapshotsLoaded;
   private int votersChanged;

@@ -359,7 +359,17 @@ class SnapshotTest {
 
   @Test
   void an_empty_member_gets_the_state_although_the_start_of_the_log_is_deleted() {
-    QuorumSettings settings = new QuorumSettings(500, 1_000, 400, 250, 50, 200, 64, 500, 0);
+    QuorumSettings settings =
+        new QuorumSettings(
+            /* electionTimeoutMs= */ 500,
+            /* fetchTimeoutMs= */ 1_000,
+            /* requestTimeoutMs= */ 400,
+            /* fetchMaxWaitMs= */ 250,
+            /* retryBackoffMs= */ 50,
+            /* helloIntervalMs= */ 200,
+            /* fetchMaxBytes= */ 64,
+            /* snapshotIntervalBytes= */ 500,
+            /* singleNodeBootstrapDelayMs= */ 0);
     QuorumSimulation simulation = new QuorumSimulation(630, 3, 1, settings);
     simulation.crash(4);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));

@@ -35,7 +35,7 @@ import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replica.model.PartitionView.Peer;
 import io.tidemark.internal.replica.model.ReplicaNotice;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
-import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaSettingsBuilder;
 import io.tidemark.internal.security.Authorizer;
 import io.tidemark.internal.security.RequestGate;
 import io.tidemark.internal.wire.BrokerMessage;
@@ -100,7 +100,13 @@ class ActorTrapsTest {
     PartitionReplica.NodeContext node =
         new PartitionReplica.NodeContext(
             SELF,
-            new ReplicaSettings(1 << 20, 100, 1, 30_000, 200, 20, 1 << 20, 60_000),
+            new ReplicaSettingsBuilder()
+                .fetchMaxWaitMs(100)
+                .requestTimeoutMs(200)
+                .retryBackoffMs(20)
+                .pendingMaxBytes(1 << 20)
+                .retentionCheckMs(60_000)
+                .build(),
             ThreadSafeThrottle.at(0, 2, MemoryBudget.unlimited()),
             new LogAccess.StorageContext(
                 "test.journal",

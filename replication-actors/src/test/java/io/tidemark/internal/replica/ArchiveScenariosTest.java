@@ -41,7 +41,12 @@ import org.junit.jupiter.api.Test;
 
 /** The scenarios of docs/internals/archive.md. */
 class ArchiveScenariosTest {
-  private static final CompactionSettings EAGER = new CompactionSettings(0, 0, 0, 2_000);
+  private static final CompactionSettings EAGER =
+      new CompactionSettings(
+          /* deleteRetentionMs= */ 0,
+          /* minCleanableDirtyRatio= */ 0,
+          /* minLagMs= */ 0,
+          /* maxLagMs= */ 2_000);
 
   private ArchivedPartition partition;
   private ReplicaScenario scenario;
@@ -130,7 +135,7 @@ class ArchiveScenariosTest {
     assertEquals(3, partition.log(1).localStartOffset());
     scenario.crash(1);
 
-    scenario.electUncleanly(2, 3);
+    scenario.electUncleanly(2, /* leaderEpoch= */ 3);
     scenario.restart(2);
     partition.pump();
     writeAndUpload("b", "c", "d");
@@ -158,7 +163,7 @@ class ArchiveScenariosTest {
     ArchiveListing.list(partition.folder).deleteUnneeded(partition.folder, backup, backup);
     scenario.crash(1);
 
-    scenario.electUncleanly(2, 3);
+    scenario.electUncleanly(2, /* leaderEpoch= */ 3);
     scenario.restart(2);
     partition.pass(INTERVAL_MS);
 
@@ -167,7 +172,7 @@ class ArchiveScenariosTest {
 
   @Test
   void a06_while_the_store_is_away_producers_continue_and_nothing_is_deleted() {
-    given(rules(1, null, new TieredStorageConfig(0, 0)), 1, 2);
+    given(rules(1, null, new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ 0)), 1, 2);
     lead(1, 1, 1, 2);
     partition.storeIsAway = true;
 
@@ -259,7 +264,10 @@ class ArchiveScenariosTest {
     scenario.isolate(2);
     lead(1, 1, 1);
     partition.write("local");
-    scenario.ruledBy(rules(ALL, null, new TieredStorageConfig(ALL, ALL))).sendViews();
+    scenario
+        .ruledBy(
+            rules(ALL, null, new TieredStorageConfig(/* localBytes= */ ALL, /* localMs= */ ALL)))
+        .sendViews();
 
     scenario.heal(2);
     partition.pass(5 * INTERVAL_MS);
@@ -369,7 +377,12 @@ class ArchiveScenariosTest {
 
   @Test
   void retention_counts_the_records_in_the_store() {
-    given(rules(5 * INTERVAL_MS, null, new TieredStorageConfig(0, ALL)), 1);
+    given(
+        rules(
+            5 * INTERVAL_MS,
+            null,
+            new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ ALL)),
+        1);
     lead(1, 1, 1);
     writeAndUpload("a");
     assertEquals(
@@ -440,7 +453,7 @@ class ArchiveScenariosTest {
       store(1, inTransaction(7, i, "k=3"), marker(7, 0, true));
     }
 
-    scenario.decide(1, 2, 1);
+    scenario.decide(1, /* leaderEpoch= */ 2, 1);
     scenario.restart(1);
     scenario.pump();
     scenario.input(1, partition.run(partition.tasks.poll()));

@@ -63,19 +63,27 @@ final class ArchivedPartition {
     scenario.shell = this::perform;
     for (int id : ids) {
       scenario.replica(id).archive =
-          new ArchiveSettings("memory:", INTERVAL_MS, CompactedPartition.DAY, 1 << 10);
+          new ArchiveSettings(
+              "memory:", INTERVAL_MS, CompactedPartition.DAY, /* objectBytes= */ 1 << 10);
     }
   }
 
   static ReplicaTopicConfig rules(
       long retentionMs, CompactionSettings compaction, TieredStorageConfig tiering) {
     return new ReplicaTopicConfig(
-        1, 1 << 20, ALL, retentionMs, TimestampRules.upTo(ALL), false, compaction, tiering);
+        /* minInsyncReplicas= */ 1,
+        /* maxBatchBytes= */ 1 << 20,
+        /* retentionBytes= */ ALL,
+        retentionMs,
+        TimestampRules.upTo(ALL),
+        /* internal= */ false,
+        compaction,
+        tiering);
   }
 
   /** Nothing stays on the disk after its upload. */
   static ReplicaTopicConfig tiered() {
-    return rules(ALL, null, new TieredStorageConfig(0, ALL));
+    return rules(ALL, null, new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ ALL));
   }
 
   RemoteLogReader remote() {
@@ -189,7 +197,7 @@ final class ArchivedPartition {
   List<String> readAll(int id) {
     List<String> all = new ArrayList<>();
     for (long next = log(id).startOffset(); next < log(id).endOffset(); ) {
-      FetchResponse answer = scenario.fetchedBy(scenario.read(id, next, 0));
+      FetchResponse answer = scenario.fetchedBy(scenario.read(id, next, /* maxWaitMs= */ 0));
       List<String> records = ScenarioBatches.records(answer.records());
       Assertions.assertFalse(records.isEmpty(), answer::toString);
       all.addAll(records);

@@ -31,11 +31,11 @@ class CleanedLogReplicationTest {
 
   /** B has the first two records, and is then away while A goes on alone. */
   private void leaveBehind(String... later) {
-    scenario.elect(A, 1, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.settle();
     partition.write("gone=1", "kept=1");
     scenario.crash(B);
-    scenario.elect(A, 2, A);
+    scenario.elect(A, /* leaderEpoch= */ 2, A);
     scenario.pump();
     partition.write(later);
     partition.compact(A);
@@ -64,11 +64,16 @@ class CleanedLogReplicationTest {
 
     scenario.restart(B);
     catchUp();
-    scenario.elect(B, 3, A, B);
+    scenario.elect(B, /* leaderEpoch= */ 3, A, B);
     scenario.settle();
 
     assertEquals("1:kept=1", partition.records(B));
-    assertEquals(3, scenario.fetchedBy(scenario.read(B, 0, 0)).cleaned().tombstonesRemovedBelow());
+    assertEquals(
+        3,
+        scenario
+            .fetchedBy(scenario.read(B, /* offset= */ 0, /* maxWaitMs= */ 0))
+            .cleaned()
+            .tombstonesRemovedBelow());
   }
 
   @Test
@@ -87,7 +92,7 @@ class CleanedLogReplicationTest {
           marker(8, 0, true));
     }
     scenario.isolate(B);
-    scenario.elect(A, 1, A);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.pump();
     partition.compact(A);
     assertTrue(
@@ -120,7 +125,7 @@ class CleanedLogReplicationTest {
   void c04_a_copy_begins_again_in_the_next_leader_epoch() {
     copyHalf();
 
-    scenario.elect(A, 3, A);
+    scenario.elect(A, /* leaderEpoch= */ 3, A);
     partition.runUntil(() -> partition.log(B).isEmpty());
     catchUp();
 
@@ -133,7 +138,7 @@ class CleanedLogReplicationTest {
     assertEquals(-1, scenario.replica(B).core.lastEpoch());
 
     scenario.crash(A);
-    scenario.electUncleanly(B, 3);
+    scenario.electUncleanly(B, /* leaderEpoch= */ 3);
     scenario.settle();
 
     assertTrue(scenario.replica(B).core.isLeader());
@@ -143,7 +148,7 @@ class CleanedLogReplicationTest {
   private void followUncleanLeader() {
     scenario.isolate(A);
     scenario.restart(B);
-    scenario.electUncleanly(B, 3);
+    scenario.electUncleanly(B, /* leaderEpoch= */ 3);
     scenario.settle();
     scenario.heal(A);
   }
@@ -187,12 +192,12 @@ class CleanedLogReplicationTest {
         marker(7, 1, false),
         builder("a=4").build(0, -1));
     scenario.isolate(B);
-    scenario.elect(A, 1, A);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.pump();
     partition.compact(A);
     scenario.heal(B);
     catchUp();
-    scenario.elect(B, 3, A, B);
+    scenario.elect(B, /* leaderEpoch= */ 3, A, B);
     scenario.settle();
 
     assertEquals(1, partition.write(batch).baseOffset());
@@ -228,14 +233,14 @@ class CleanedLogReplicationTest {
 
   @Test
   void a_follower_cleans_by_itself_and_a_pass_continues_through_a_change_of_the_leader() {
-    scenario.elect(A, 1, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.settle();
     partition.write("a=1", "a=2");
     scenario.cleanersHold = true;
     long token = scenario.compact(B);
     partition.runUntil(() -> scenario.replica(B).cleaning != null);
 
-    scenario.elect(B, 3, A, B);
+    scenario.elect(B, /* leaderEpoch= */ 3, A, B);
     scenario.cleanersHold = false;
     scenario.settle();
 
@@ -249,7 +254,7 @@ class CleanedLogReplicationTest {
     partition.store(B, 0, builder("a=1").build(0, -1), builder("a=2").build(0, -1));
     scenario.isolate(A);
     scenario.cleanersHold = true;
-    scenario.elect(A, 1, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.compact(B);
     partition.runUntil(() -> scenario.replica(B).cleaning != null);
     scenario.replica(A).isolated = false;
@@ -260,7 +265,7 @@ class CleanedLogReplicationTest {
     scenario.isolate(A);
     assertEquals(0, scenario.replica(B).highWatermark());
 
-    scenario.elect(B, 2, A, B);
+    scenario.elect(B, /* leaderEpoch= */ 2, A, B);
     scenario.cleanersHold = false;
     scenario.settle();
 
@@ -271,7 +276,15 @@ class CleanedLogReplicationTest {
   void a_copy_that_takes_longer_than_the_maximum_lag_still_ends() {
     copyHalf();
     scenario
-        .ruledBy(CompactedPartition.rules(new CompactionSettings(DAY, 0.5, 0, 200), 1 << 20, false))
+        .ruledBy(
+            CompactedPartition.rules(
+                new CompactionSettings(
+                    /* deleteRetentionMs= */ DAY,
+                    /* minCleanableDirtyRatio= */ 0.5,
+                    /* minLagMs= */ 0,
+                    /* maxLagMs= */ 200),
+                1 << 20,
+                false))
         .sendViews();
     scenario.holdDisks();
 
@@ -297,7 +310,14 @@ class CleanedLogReplicationTest {
     leaveBehind("other=1");
     partition.write("gone=2");
     scenario.ruledBy(
-        CompactedPartition.rules(new CompactionSettings(DAY, 0.5, 0, 7 * DAY), 1 << 20, false));
+        CompactedPartition.rules(
+            new CompactionSettings(
+                /* deleteRetentionMs= */ DAY,
+                /* minCleanableDirtyRatio= */ 0.5,
+                /* minLagMs= */ 0,
+                /* maxLagMs= */ 7 * DAY),
+            1 << 20,
+            false));
     scenario.crash(A);
     scenario.restart(A);
 

@@ -58,7 +58,7 @@ class CleanerTest {
   private void startWith(CleanerSizes sizes, ByteBuffer... batches) {
     partition = new CompactedPartition(DEFAULT, sizes, 1);
     partition.store(1, 0, batches);
-    partition.scenario.elect(1, 1, 1);
+    partition.scenario.elect(1, /* leaderEpoch= */ 1, 1);
     partition.scenario.settle();
   }
 
@@ -430,7 +430,7 @@ class CleanerTest {
     removed.coverTo(1L << 32);
     partition = new CompactedPartition(DEFAULT, TINY, 1);
     partition.scenario.replica(1).with(new LogEvent.BatchesAppended(removed.take(1_000), 1L << 32));
-    partition.scenario.elect(1, 1, 1);
+    partition.scenario.elect(1, /* leaderEpoch= */ 1, 1);
     partition.scenario.settle();
     partition.write("b=1", "a=2");
 
@@ -442,7 +442,7 @@ class CleanerTest {
   @Test
   void no_batch_spans_two_leader_epochs() {
     partition.write("a=1", "b=1");
-    partition.scenario.elect(1, 2, 1);
+    partition.scenario.elect(1, /* leaderEpoch= */ 2, 1);
     partition.scenario.pump();
     partition.write("a=2", "b=2");
 

@@ -24,7 +24,7 @@ import io.tidemark.internal.replica.compaction.CompactionStatus;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.ReplicaScenario;
-import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaSettingsBuilder;
 import io.tidemark.internal.replication.throttle.CleanerPermit;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import java.nio.ByteBuffer;
@@ -44,9 +44,7 @@ public final class CompactedPartition {
 
   /** Each fetch of a follower gets one batch. */
   public CompactedPartition(CompactionSettings settings, CleanerSizes sizes, int... ids) {
-    scenario =
-        new ReplicaScenario(
-            new ReplicaSettings(1, 500, 1, 30_000, 2_000, 50, 16 << 20, 30_000), ids);
+    scenario = new ReplicaScenario(new ReplicaSettingsBuilder().oneBatchPerFetch().build(), ids);
     scenario.ruledBy(rules(settings, 1 << 20, false));
     for (int id : ids) {
 
@@ -58,13 +56,20 @@ public final class CompactedPartition {
       CompactionSettings settings, int maxBatchBytes, boolean internal) {
     long all = ReplicaTopicConfig.UNLIMITED;
     return new ReplicaTopicConfig(
-        1, maxBatchBytes, all, all, TimestampRules.upTo(all), internal, settings, null);
+        /* minInsyncReplicas= */ 1,
+        maxBatchBytes,
+        all,
+        all,
+        TimestampRules.upTo(all),
+        internal,
+        settings,
+        /* tiering= */ null);
   }
 
   /** One replica, which leads. */
   public static CompactedPartition alone(CompactionSettings settings, CleanerSizes sizes) {
     CompactedPartition partition = new CompactedPartition(settings, sizes, 1);
-    partition.scenario.elect(1, 1, 1);
+    partition.scenario.elect(1, /* leaderEpoch= */ 1, 1);
     partition.scenario.pump();
     return partition;
   }
@@ -74,7 +79,7 @@ public final class CompactedPartition {
     CompactedPartition partition = new CompactedPartition(settings, sizes, 1);
     partition.isInternal = true;
     partition.scenario.ruledBy(rules(settings, 1 << 20, true));
-    partition.scenario.elect(1, 1, 1);
+    partition.scenario.elect(1, /* leaderEpoch= */ 1, 1);
     partition.scenario.input(1, new ReplicaInput.LimitCompaction(Long.MAX_VALUE, 0));
     partition.scenario.pump();
     return partition;

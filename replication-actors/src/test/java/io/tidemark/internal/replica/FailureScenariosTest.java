@@ -35,9 +35,9 @@ class FailureScenariosTest {
 
   @Test
   void s51_a_truncation_undone_by_a_power_loss_is_repeated() {
-    a.upTo(4, 0).upTo(6, 2);
-    b.upTo(4, 0).upTo(8, 1);
-    scenario.elect(A, 2, A);
+    a.inEpoch(0).withBatchUpTo(4).inEpoch(2).withBatchUpTo(6);
+    b.inEpoch(0).withBatchUpTo(4).inEpoch(1).withBatchUpTo(8);
+    scenario.elect(A, /* leaderEpoch= */ 2, A);
     scenario.persisted(A);
     scenario.deliver(scenario.intercept(p -> p.from() == B));
     scenario.deliver(scenario.intercept(p -> p.to() == B));
@@ -57,9 +57,9 @@ class FailureScenariosTest {
 
   @Test
   void s51_a_truncation_that_survives_a_power_loss_leaves_no_epoch_beyond_the_log_end() {
-    a.upTo(4, 0).upTo(6, 2);
-    b.upTo(4, 0).upTo(8, 1);
-    scenario.elect(A, 2, A);
+    a.inEpoch(0).withBatchUpTo(4).inEpoch(2).withBatchUpTo(6);
+    b.inEpoch(0).withBatchUpTo(4).inEpoch(1).withBatchUpTo(8);
+    scenario.elect(A, /* leaderEpoch= */ 2, A);
     scenario.settle();
     assertEquals(a.log(), b.log());
 
@@ -77,9 +77,9 @@ class FailureScenariosTest {
 
   @Test
   void a_follower_truncates_a_whole_batch_when_the_leader_log_ends_inside_it() {
-    a.upTo(8, 0);
-    b.upTo(6, 0).upTo(12, 1);
-    scenario.elect(A, 2, A);
+    a.inEpoch(0).withBatchUpTo(8);
+    b.inEpoch(0).withBatchUpTo(6).inEpoch(1).withBatchUpTo(12);
+    scenario.elect(A, /* leaderEpoch= */ 2, A);
     scenario.persisted(A);
     scenario.deliver(scenario.intercept(p -> p.asks(FetchRequest.class) && p.from() == B));
     Answered answer =
@@ -97,9 +97,9 @@ class FailureScenariosTest {
 
   @Test
   void refused_batches_are_counted_over_all_roles() {
-    b.upTo(5, 0);
-    a.upTo(6, 0);
-    scenario.elect(A, 0, A, B);
+    b.inEpoch(0).withBatchUpTo(5);
+    a.inEpoch(0).withBatchUpTo(6);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.persisted(A);
     scenario.deliver(scenario.intercept(p -> p.asks(FetchRequest.class) && p.from() == B));
     Answered answer =
@@ -110,7 +110,7 @@ class FailureScenariosTest {
         B, new Answered(answer.requestId(), FetchResponse.of(5, 0, A, 0).withRecords(damaged)));
     assertEquals(1, b.core.refusedBatches());
 
-    scenario.elect(B, 1, A, B);
+    scenario.elect(B, /* leaderEpoch= */ 1, A, B);
 
     assertEquals(1, b.core.refusedBatches());
   }

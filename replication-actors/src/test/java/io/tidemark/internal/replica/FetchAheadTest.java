@@ -12,7 +12,7 @@ import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.replica.model.ReplicaInput.Answered;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaScenario.Packet;
-import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaSettingsBuilder;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,8 @@ class FetchAheadTest {
 
   /** An answer holds one batch. */
   private final ReplicaScenario scenario =
-      new ReplicaScenario(new ReplicaSettings(1, 500, 1, 30_000, 2_000, 50, 1 << 20, 30_000), A, B);
+      new ReplicaScenario(
+          new ReplicaSettingsBuilder().oneBatchPerFetch().pendingMaxBytes(1 << 20).build(), A, B);
 
   private final ScenarioReplica a = scenario.replica(A);
   private final ScenarioReplica b = scenario.replica(B);
@@ -33,14 +34,14 @@ class FetchAheadTest {
   @BeforeEach
   void tenCommittedBatches() {
     for (int i = 0; i < 10; i++) {
-      a.with(0, "x".repeat(RECORD));
+      a.inEpoch(0).withBatch("x".repeat(RECORD));
     }
     a.withHighWatermark(10);
   }
 
   /** A leads alone; B has nothing, and its first answer is being written. */
   private void begin() {
-    scenario.elect(A, 1, A);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.persisted(A);
     scenario.holdDisks();
     askHowFar();
@@ -137,7 +138,7 @@ class FetchAheadTest {
 
   @Test
   void a_replica_in_sync_acknowledges_before_it_fetches_on() {
-    scenario.elect(A, 1, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.releaseDisks();
     scenario.settle();
     scenario.holdDisks();
@@ -219,7 +220,7 @@ class FetchAheadTest {
     scenario.deliver(fetch());
     scenario.deliver(answer());
 
-    scenario.elect(A, 2, A);
+    scenario.elect(A, /* leaderEpoch= */ 2, A);
     scenario.persisted(B);
 
     assertEquals(1, b.end());

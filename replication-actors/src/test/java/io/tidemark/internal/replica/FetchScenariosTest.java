@@ -52,14 +52,14 @@ class FetchScenariosTest {
   @Test
   void s11_a_diverging_fetch_is_no_acknowledgement() {
     scenario.holdController();
-    a.upTo(17, 0);
-    scenario.elect(A, 1, A, B);
+    a.inEpoch(0).withBatchUpTo(17);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.crash(B);
     scenario.crash(C);
     scenario.pump();
-    scenario.fetchAs(B, A, 10, 0);
+    scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
 
-    FetchResponse answer = scenario.fetchAs(B, A, 18, 0);
+    FetchResponse answer = scenario.fetchAs(B, A, /* offset= */ 18, /* lastEpoch= */ 0);
 
     assertEquals(17, answer.diverging().endOffset());
     assertEquals(10, a.highWatermark());
@@ -67,9 +67,9 @@ class FetchScenariosTest {
 
   @Test
   void s12_the_high_watermark_of_a_diverging_answer_is_not_taken() {
-    a.upTo(7, 0).with(1, "x", "y", "z");
-    b.upTo(10, 0).withHighWatermark(5);
-    scenario.elect(A, 1, A, B);
+    a.inEpoch(0).withBatchUpTo(7).inEpoch(1).withBatch("x", "y", "z");
+    b.inEpoch(0).withBatchUpTo(10).withHighWatermark(5);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.persisted(A);
     scenario.deliver(fetchOf(B));
     long requestId = requestIdOf(answerTo(B));
@@ -83,9 +83,9 @@ class FetchScenariosTest {
 
   @Test
   void s13_batches_of_a_newer_epoch_than_the_followers_are_left_out() {
-    b.upTo(5, 1);
-    a.upTo(6, 1);
-    scenario.elect(A, 1, A, B);
+    b.inEpoch(1).withBatchUpTo(5);
+    a.inEpoch(1).withBatchUpTo(6);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.persisted(A);
     scenario.deliver(fetchOf(B));
     long requestId = requestIdOf(answerTo(B));
@@ -100,7 +100,7 @@ class FetchScenariosTest {
 
   @Test
   void s14_an_answer_that_comes_after_the_promotion_is_dropped() {
-    scenario.elect(A, 0, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m0");
     scenario.pump();
@@ -109,7 +109,7 @@ class FetchScenariosTest {
     Packet late = answerTo(B);
     long endBefore = b.end();
 
-    scenario.elect(B, 1, B);
+    scenario.elect(B, /* leaderEpoch= */ 1, B);
     scenario.pump();
     scenario.deliver(late);
     scenario.pump();
@@ -120,7 +120,7 @@ class FetchScenariosTest {
 
   @Test
   void followers_write_in_parallel_with_the_leader_and_the_commit_waits_for_all() {
-    scenario.elect(A, 0, A, B, C);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m0");
 
@@ -142,7 +142,7 @@ class FetchScenariosTest {
 
   @Test
   void a_follower_truncates_records_that_the_leader_sent_and_then_lost() {
-    scenario.elect(A, 0, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     long before = a.highWatermark();
     scenario.produce(A, Acks.LEADER, "lost");
@@ -152,7 +152,7 @@ class FetchScenariosTest {
 
     scenario.crash(A);
     scenario.restart(A);
-    scenario.elect(A, 1, A);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.pump();
     scenario.produce(A, Acks.LEADER, "new");
     scenario.settle();
@@ -163,14 +163,14 @@ class FetchScenariosTest {
 
   @Test
   void s14_an_answer_that_is_being_written_at_the_promotion_is_written_before_it_leads() {
-    scenario.elect(A, 0, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m0");
     scenario.persisted(A);
     scenario.deliver(answerTo(B));
     assertTrue(b.disk.isWriting());
 
-    scenario.elect(B, 1, B);
+    scenario.elect(B, /* leaderEpoch= */ 1, B);
     assertFalse(b.core.isLeader());
     scenario.pump();
 
@@ -180,7 +180,7 @@ class FetchScenariosTest {
 
   @Test
   void s15_an_answer_that_comes_twice_is_taken_once() {
-    scenario.elect(A, 0, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m0");
     scenario.persisted(A);
@@ -198,9 +198,9 @@ class FetchScenariosTest {
 
   @Test
   void s15_an_answer_to_an_older_fetch_is_not_taken() {
-    b.upTo(5, 0);
-    a.upTo(5, 0);
-    scenario.elect(A, 0, A, B);
+    b.inEpoch(0).withBatchUpTo(5);
+    a.inEpoch(0).withBatchUpTo(5);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m5");
     scenario.persisted(A);
@@ -218,14 +218,14 @@ class FetchScenariosTest {
 
   @Test
   void s16_an_old_fetch_does_not_take_the_high_watermark_back() {
-    a.upTo(12, 0);
-    scenario.elect(A, 0, A, B);
+    a.inEpoch(0).withBatchUpTo(12);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.crash(B);
     scenario.crash(C);
     scenario.pump();
-    scenario.fetchAs(B, A, 12, 0);
+    scenario.fetchAs(B, A, /* offset= */ 12, /* lastEpoch= */ 0);
 
-    scenario.fetchAs(B, A, 8, 0);
+    scenario.fetchAs(B, A, /* offset= */ 8, /* lastEpoch= */ 0);
 
     assertEquals(12, a.highWatermark());
   }
@@ -233,14 +233,15 @@ class FetchScenariosTest {
   @Test
   void s16_a_fetch_of_an_older_incarnation_changes_nothing() {
     scenario.holdController();
-    a.upTo(12, 0);
-    scenario.elect(A, 0, A, B);
+    a.inEpoch(0).withBatchUpTo(12);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.crash(B);
     scenario.crash(C);
     scenario.pump();
-    FetchRequest old = scenario.request(B, 12, 0, 0);
+    FetchRequest old =
+        scenario.request(B, /* offset= */ 12, /* lastEpoch= */ 0, /* maxWaitMs= */ 0);
     b.brokerEpoch++;
-    scenario.fetchAs(B, A, 4, 0);
+    scenario.fetchAs(B, A, /* offset= */ 4, /* lastEpoch= */ 0);
 
     FetchResponse answer = scenario.fetch(A, old);
 
@@ -250,26 +251,26 @@ class FetchScenariosTest {
 
   @Test
   void s17_a_high_watermark_beyond_the_recovered_log_is_clamped_to_the_log_end() {
-    b.upTo(15, 0).withHighWatermark(20);
-    scenario.elect(A, 0, A);
+    b.inEpoch(0).withBatchUpTo(15).withHighWatermark(20);
+    scenario.elect(A, /* leaderEpoch= */ 0, A);
 
     assertEquals(15, b.highWatermark());
   }
 
   @Test
   void s17_a_high_watermark_below_the_log_start_is_clamped_to_the_log_start() {
-    b.upTo(15, 0).with(new LogStartAdvanced(10));
+    b.inEpoch(0).withBatchUpTo(15).with(new LogStartAdvanced(10));
     b.withHighWatermark(3);
-    scenario.elect(A, 0, A);
+    scenario.elect(A, /* leaderEpoch= */ 0, A);
 
     assertEquals(10, b.highWatermark());
   }
 
   @Test
   void s18_a_follower_adopts_the_lower_high_watermark_of_a_new_leader_but_keeps_its_records() {
-    a.upTo(10, 0).withHighWatermark(8);
-    b.upTo(10, 0).withHighWatermark(10);
-    scenario.elect(A, 1, A, B, C);
+    a.inEpoch(0).withBatchUpTo(10).withHighWatermark(8);
+    b.inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B, C);
     scenario.crash(C);
     scenario.holdController();
     scenario.settle();
@@ -283,9 +284,9 @@ class FetchScenariosTest {
 
   @Test
   void s19_a_new_leader_withholds_the_latest_offset_until_its_high_watermark_is_current() {
-    a.upTo(5, 0).withHighWatermark(2);
-    b.upTo(5, 0).withHighWatermark(5);
-    scenario.elect(A, 1, A, B);
+    a.inEpoch(0).withBatchUpTo(5).withHighWatermark(2);
+    b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.persisted(A);
 
     assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, scenario.latest(A).error());
@@ -296,9 +297,9 @@ class FetchScenariosTest {
 
   @Test
   void a_new_leader_refuses_a_backup_that_could_end_below_an_earlier_one() {
-    a.upTo(5, 0).withHighWatermark(2);
-    b.upTo(5, 0).withHighWatermark(5);
-    scenario.elect(A, 1, A, B);
+    a.inEpoch(0).withBatchUpTo(5).withHighWatermark(2);
+    b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.persisted(A);
 
     assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, scenario.holdForBackup(A, 1).error());
@@ -309,9 +310,9 @@ class FetchScenariosTest {
 
   @Test
   void a_batch_whose_numbers_are_wrong_is_not_appended() {
-    a.upTo(5, 0);
-    b.upTo(5, 0);
-    scenario.elect(A, 0, A, B);
+    a.inEpoch(0).withBatchUpTo(5);
+    b.inEpoch(0).withBatchUpTo(5);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.persisted(A);
     scenario.deliver(fetchOf(B));
     long requestId = requestIdOf(answerTo(B));
@@ -329,9 +330,9 @@ class FetchScenariosTest {
 
   @Test
   void s39_a_batch_that_does_not_match_its_checksum_is_not_appended_and_asked_for_again() {
-    a.upTo(6, 0);
-    b.upTo(5, 0);
-    scenario.elect(A, 0, A, B);
+    a.inEpoch(0).withBatchUpTo(6);
+    b.inEpoch(0).withBatchUpTo(5);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.persisted(A);
     scenario.deliver(fetchOf(B));
     long requestId = requestIdOf(answerTo(B));

@@ -26,7 +26,7 @@ class LateProposalTest {
   @BeforeEach
   void aCopyOfAProposalIsRejected() {
     scenario.holdController();
-    scenario.elect(A, 1, A);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.settle();
     late = scenario.proposals.poll();
     assertEquals(List.of(A, B), late.isr());

@@ -29,7 +29,7 @@ import io.tidemark.internal.replica.actor.PartitionReplica;
 import io.tidemark.internal.replica.actor.ThreadSafeThrottle;
 import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
-import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaSettingsBuilder;
 import io.tidemark.internal.security.Authorizer;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.RequestGate;
@@ -85,7 +85,13 @@ class LocalBrokerTest {
             PartitionReplica.create(
                 new PartitionReplica.NodeContext(
                     SELF,
-                    new ReplicaSettings(1 << 20, 100, 1, 30_000, 200, 20, 1 << 20, 60_000),
+                    new ReplicaSettingsBuilder()
+                        .fetchMaxWaitMs(100)
+                        .requestTimeoutMs(200)
+                        .retryBackoffMs(20)
+                        .pendingMaxBytes(1 << 20)
+                        .retentionCheckMs(60_000)
+                        .build(),
                     ThreadSafeThrottle.at(0, 2, MemoryBudget.unlimited()),
                     new LogAccess.StorageContext(
                         "test.journal",

@@ -34,7 +34,7 @@ class LogScenariosTest {
 
   @Test
   void s27_a_deposed_leader_commits_nothing_and_truncates_its_suffix() {
-    scenario.elect(A, 1, A, B, C);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B, C);
     scenario.settle();
     scenario.produce(A, Acks.ALL, "committed");
     scenario.settle();
@@ -42,7 +42,7 @@ class LogScenariosTest {
     long lost = scenario.produce(A, Acks.ALL, "lost");
     scenario.settle();
 
-    scenario.elect(B, 2, B, C);
+    scenario.elect(B, /* leaderEpoch= */ 2, B, C);
     scenario.settle();
     long kept = scenario.produce(B, Acks.ALL, "kept");
     scenario.settle();
@@ -60,9 +60,9 @@ class LogScenariosTest {
   @Test
   void s32_a_follower_with_an_empty_disk_starts_where_the_leader_does() {
     a.startingAt(100);
-    a.upTo(110, 0).withHighWatermark(110);
+    a.inEpoch(0).withBatchUpTo(110).withHighWatermark(110);
     scenario.holdController();
-    scenario.elect(A, 1, A);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.pump();
     assertEquals(100, b.start());
     scenario.settle();
@@ -74,27 +74,27 @@ class LogScenariosTest {
   @Test
   void s32_an_empty_follower_is_not_in_sync_before_it_has_caught_up() {
     a.startingAt(100);
-    a.upTo(105, 0).upTo(110, 0).withHighWatermark(110);
+    a.inEpoch(0).withBatchUpTo(105).withBatchUpTo(110).withHighWatermark(110);
     b.startingAt(100);
     scenario.holdController();
-    scenario.elect(A, 1, A);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.crash(B);
     scenario.crash(C);
     scenario.pump();
 
-    scenario.fetchAs(B, A, 100, -1);
-    scenario.fetchAs(B, A, 105, 0);
+    scenario.fetchAs(B, A, /* offset= */ 100, /* lastEpoch= */ -1);
+    scenario.fetchAs(B, A, /* offset= */ 105, /* lastEpoch= */ 0);
     assertTrue(scenario.proposals.isEmpty());
-    scenario.fetchAs(B, A, 110, 0);
+    scenario.fetchAs(B, A, /* offset= */ 110, /* lastEpoch= */ 0);
 
     assertEquals(List.of(A, B), scenario.proposals.peek().isr());
   }
 
   @Test
   void s33_an_empty_follower_takes_a_batch_that_holds_the_start() {
-    a.upTo(3, 0).upTo(9, 0).withHighWatermark(9);
+    a.inEpoch(0).withBatchUpTo(3).withBatchUpTo(9).withHighWatermark(9);
     a.with(new LogStartAdvanced(5));
-    scenario.elect(A, 1, A);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
 
     scenario.settle();
 
@@ -106,10 +106,10 @@ class LogScenariosTest {
 
   @Test
   void s33_a_follower_whose_log_ends_inside_the_batch_at_the_log_start_continues_after_it() {
-    a.upTo(3, 0).upTo(9, 0).withHighWatermark(9);
+    a.inEpoch(0).withBatchUpTo(3).withBatchUpTo(9).withHighWatermark(9);
     a.with(new LogStartAdvanced(5));
-    b.upTo(5, 0).withHighWatermark(3);
-    scenario.elect(A, 1, A);
+    b.inEpoch(0).withBatchUpTo(5).withHighWatermark(3);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
 
     scenario.settle();
 
@@ -119,10 +119,10 @@ class LogScenariosTest {
 
   @Test
   void a_diverged_follower_does_not_serve_offsets_that_the_leader_has_deleted() {
-    a.upTo(3, 0).upTo(9, 1).withHighWatermark(9);
+    a.inEpoch(0).withBatchUpTo(3).inEpoch(1).withBatchUpTo(9).withHighWatermark(9);
     a.with(new LogStartAdvanced(9));
-    b.upTo(9, 0).withHighWatermark(3);
-    scenario.elect(A, 2, A);
+    b.inEpoch(0).withBatchUpTo(9).withHighWatermark(3);
+    scenario.elect(A, /* leaderEpoch= */ 2, A);
     scenario.produce(A, Acks.LEADER, "next");
     scenario.pump();
 
@@ -132,11 +132,11 @@ class LogScenariosTest {
 
   @Test
   void a_reader_waiting_at_a_follower_does_not_get_records_deleted_in_the_meantime() {
-    a.upTo(3, 0).upTo(9, 1).withHighWatermark(9);
+    a.inEpoch(0).withBatchUpTo(3).inEpoch(1).withBatchUpTo(9).withHighWatermark(9);
     a.with(new LogStartAdvanced(9));
-    b.upTo(9, 0).withHighWatermark(3);
-    scenario.elect(A, 2, A);
-    long waiting = scenario.read(B, 3, 60_000);
+    b.inEpoch(0).withBatchUpTo(9).withHighWatermark(3);
+    scenario.elect(A, /* leaderEpoch= */ 2, A);
+    long waiting = scenario.read(B, /* offset= */ 3, /* maxWaitMs= */ 60_000);
     scenario.produce(A, Acks.LEADER, "next");
     scenario.settle();
 
@@ -145,10 +145,10 @@ class LogScenariosTest {
 
   @Test
   void a_follower_that_diverged_below_the_leader_log_start_keeps_no_batch_that_spans_it() {
-    a.upTo(2, 0).upTo(9, 1).withHighWatermark(9);
+    a.inEpoch(0).withBatchUpTo(2).inEpoch(1).withBatchUpTo(9).withHighWatermark(9);
     a.with(new LogStartAdvanced(5));
-    b.upTo(4, 0).upTo(9, 0).withHighWatermark(2);
-    scenario.elect(A, 2, A);
+    b.inEpoch(0).withBatchUpTo(4).withBatchUpTo(9).withHighWatermark(2);
+    scenario.elect(A, /* leaderEpoch= */ 2, A);
 
     scenario.settle();
 
@@ -158,25 +158,25 @@ class LogScenariosTest {
 
   @Test
   void s34_a_follower_whose_log_starts_later_keeps_its_start_and_serves_nothing_below_it() {
-    a.upTo(10, 0).withHighWatermark(10);
-    b.upTo(10, 0).withHighWatermark(10);
+    a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
+    b.inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
     b.with(new LogStartAdvanced(4));
-    scenario.elect(A, 1, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.settle();
     assertEquals(4, b.start());
 
-    scenario.elect(B, 2, B);
+    scenario.elect(B, /* leaderEpoch= */ 2, B);
     scenario.settle();
 
-    long below = scenario.read(B, 3, 0);
+    long below = scenario.read(B, /* offset= */ 3, /* maxWaitMs= */ 0);
     assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchedBy(below).error());
   }
 
   @Test
   void s35_a_follower_ahead_of_an_unclean_leader_truncates_warns_and_keeps_running() {
-    a.upTo(8, 0).withHighWatermark(8);
-    b.upTo(8, 0).upTo(12, 0).withHighWatermark(12);
-    scenario.electUncleanly(A, 1);
+    a.inEpoch(0).withBatchUpTo(8).withHighWatermark(8);
+    b.inEpoch(0).withBatchUpTo(8).withBatchUpTo(12).withHighWatermark(12);
+    scenario.electUncleanly(A, /* leaderEpoch= */ 1);
 
     scenario.settle();
 
@@ -189,10 +189,10 @@ class LogScenariosTest {
 
   @Test
   void s35_a_follower_that_starts_behind_an_unclean_leaders_end_is_filled_from_the_leaders_start() {
-    a.upTo(8, 0).withHighWatermark(8);
+    a.inEpoch(0).withBatchUpTo(8).withHighWatermark(8);
     b.startingAt(20);
-    b.upTo(25, 1).withHighWatermark(25);
-    scenario.electUncleanly(A, 2);
+    b.inEpoch(1).withBatchUpTo(25).withHighWatermark(25);
+    scenario.electUncleanly(A, /* leaderEpoch= */ 2);
 
     scenario.settle();
 
@@ -204,7 +204,7 @@ class LogScenariosTest {
 
   @Test
   void s40_a_write_that_is_refused_changes_nothing() {
-    scenario.elect(A, 0, A);
+    scenario.elect(A, /* leaderEpoch= */ 0, A);
     scenario.pump();
     scenario.produce(A, Acks.LEADER, batchOf(9, 0, 0, "first"));
     scenario.pump();
@@ -224,12 +224,12 @@ class LogScenariosTest {
 
   @Test
   void s42_a_retry_after_a_fail_over_gets_the_original_offset() {
-    scenario.elect(A, 0, A, B, C);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     scenario.produce(A, Acks.ALL, batchOf(9, 0, 0, "once"));
     scenario.settle();
     scenario.crash(A);
-    scenario.elect(B, 1, B, C);
+    scenario.elect(B, /* leaderEpoch= */ 1, B, C);
     scenario.settle();
 
     long retry = scenario.produce(B, Acks.ALL, batchOf(9, 0, 0, "once"));
@@ -242,14 +242,14 @@ class LogScenariosTest {
 
   @Test
   void s48_a_reader_of_a_follower_waits_between_its_high_watermark_and_its_end() {
-    a.upTo(12, 0).withHighWatermark(10);
-    b.upTo(10, 0).upTo(12, 0).withHighWatermark(10);
-    scenario.elect(A, 0, A, B);
+    a.inEpoch(0).withBatchUpTo(12).withHighWatermark(10);
+    b.inEpoch(0).withBatchUpTo(10).withBatchUpTo(12).withHighWatermark(10);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.crash(A);
 
-    long waiting = scenario.read(B, 12, 500);
-    long between = scenario.read(B, 10, 0);
-    long beyond = scenario.read(B, 13, 500);
+    long waiting = scenario.read(B, /* offset= */ 12, /* maxWaitMs= */ 500);
+    long between = scenario.read(B, /* offset= */ 10, /* maxWaitMs= */ 0);
+    long beyond = scenario.read(B, /* offset= */ 13, /* maxWaitMs= */ 500);
 
     assertNull(scenario.fetchedBy(waiting));
     assertEquals(ErrorCode.NONE, scenario.fetchedBy(between).error());
@@ -261,16 +261,16 @@ class LogScenariosTest {
 
   @Test
   void s50_a_reader_at_the_high_watermark_gets_nothing_that_is_not_committed() {
-    a.upTo(10, 0).withHighWatermark(10);
-    scenario.elect(A, 0, A, B);
+    a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.crash(B);
     scenario.crash(C);
     scenario.pump();
-    scenario.fetchAs(B, A, 10, 0);
+    scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
     scenario.produce(A, Acks.LEADER, "r10", "r11", "r12");
     scenario.pump();
 
-    long reader = scenario.read(A, 10, 0);
+    long reader = scenario.read(A, /* offset= */ 10, /* maxWaitMs= */ 0);
 
     assertEquals(10, a.highWatermark());
     assertFalse(scenario.fetchedBy(reader).records().hasRemaining());
@@ -279,7 +279,7 @@ class LogScenariosTest {
   @Test
   void a_request_for_another_incarnation_of_the_topic_is_rejected() {
     PartitionId other = new PartitionId(new UUID(8, 8), 0);
-    scenario.elect(A, 0, A);
+    scenario.elect(A, /* leaderEpoch= */ 0, A);
     scenario.pump();
 
     long fetch = scenario.ask(A, FetchRequest.reader(other, 0, 0, 0, 1));
@@ -294,13 +294,13 @@ class LogScenariosTest {
 
   @Test
   void a_crash_loses_writes_in_flight_and_a_power_loss_also_the_newest_events() {
-    scenario.elect(A, 0, A, B, C);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     scenario.produce(A, Acks.ALL, "kept");
     scenario.settle();
     scenario.crash(B);
     b.disk.lose(1);
-    scenario.elect(A, 1, A, C);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, C);
     scenario.restart(B);
 
     scenario.settle();
@@ -311,10 +311,10 @@ class LogScenariosTest {
   @Test
   void batches_that_lie_in_one_event_are_served_one_by_one() {
     a.with(appended(0, numbered(0, 0, 4), numbered(0, 4, 3)));
-    scenario.elect(A, 1, A);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.settle();
 
-    long reader = scenario.read(A, 4, 0);
+    long reader = scenario.read(A, /* offset= */ 4, /* maxWaitMs= */ 0);
 
     assertEquals(
         List.of("4@0 r4", "5@0 r5", "6@0 r6"), records(scenario.fetchedBy(reader).records()));

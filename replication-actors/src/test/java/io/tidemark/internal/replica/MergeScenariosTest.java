@@ -42,7 +42,9 @@ import org.junit.jupiter.api.Test;
 
 /** Merged and trimmed objects, and those who still know the old ones. */
 class MergeScenariosTest {
-  private static final ObjectMergePolicy EAGER = new ObjectMergePolicy(2, 1 << 20, Long.MAX_VALUE);
+  private static final ObjectMergePolicy EAGER =
+      new ObjectMergePolicy(
+          /* minObjects= */ 2, /* maxBytes= */ 1 << 20, /* periodMs= */ Long.MAX_VALUE);
 
   private ArchivedPartition partition;
   private ReplicaScenario scenario;
@@ -151,7 +153,7 @@ class MergeScenariosTest {
     uploadEach("lost");
     LogRange lost = backup();
     scenario.crash(1);
-    scenario.electUncleanly(2, 3);
+    scenario.electUncleanly(2, /* leaderEpoch= */ 3);
     scenario.restart(2);
     partition.pass(INTERVAL_MS);
     uploadEach("d", "e");

@@ -76,12 +76,13 @@ class OldCopyTest {
    */
   private static void keepsItsRecords(long start, int uncleanEpoch) {
     ReplicaScenario scenario = new ReplicaScenario(1, 2);
-    scenario.replica(1).upTo(5, 0).withHighWatermark(5);
+    scenario.replica(1).inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
     ScenarioReplica complete = scenario.replica(2).with(new LogEvent.LogRestarted(start));
-    List<String> committed = complete.upTo(start + 5, 0).upTo(30, 0).withHighWatermark(30).log();
+    List<String> committed =
+        complete.inEpoch(0).withBatchUpTo(start + 5).withBatchUpTo(30).withHighWatermark(30).log();
     scenario.uncleanEpoch = uncleanEpoch;
 
-    scenario.elect(1, 1, 1);
+    scenario.elect(1, /* leaderEpoch= */ 1, 1);
     scenario.settle();
 
     assertEquals(committed, complete.log());

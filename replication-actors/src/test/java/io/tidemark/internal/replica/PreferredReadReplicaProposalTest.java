@@ -26,13 +26,13 @@ class PreferredReadReplicaProposalTest {
     scenario.replica(A).rack = "east";
     scenario.replica(B).rack = "west";
     scenario.replica(C).rack = "west";
-    scenario.replica(A).upTo(10, 0).withHighWatermark(10);
+    scenario.replica(A).inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
     scenario.holdController();
   }
 
   /** Followers fetch only by the test's hand. */
   private void leadAlone(Integer... isr) {
-    scenario.elect(A, 1, isr);
+    scenario.elect(A, /* leaderEpoch= */ 1, isr);
     scenario.crash(B);
     scenario.crash(C);
     scenario.pump();
@@ -46,8 +46,8 @@ class PreferredReadReplicaProposalTest {
   @Test
   void the_furthest_in_sync_replica_in_the_reader_s_rack_is_proposed_instead_of_records() {
     leadAlone(A, B, C);
-    scenario.fetchAs(B, A, 8, 0);
-    scenario.fetchAs(C, A, 9, 0);
+    scenario.fetchAs(B, A, /* offset= */ 8, /* lastEpoch= */ 0);
+    scenario.fetchAs(C, A, /* offset= */ 9, /* lastEpoch= */ 0);
 
     FetchResponse answer = read(5, "west");
 
@@ -58,7 +58,7 @@ class PreferredReadReplicaProposalTest {
   @Test
   void a_reader_in_the_leader_s_rack_in_none_or_in_one_without_replicas_is_served_here() {
     leadAlone(A, B, C);
-    scenario.fetchAs(B, A, 10, 0);
+    scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
 
     for (String rack : new String[] {"east", "", "north"}) {
       FetchResponse answer = read(5, rack);
@@ -70,7 +70,7 @@ class PreferredReadReplicaProposalTest {
   @Test
   void a_replica_that_is_not_in_sync_is_not_proposed() {
     leadAlone(A);
-    scenario.fetchAs(B, A, 10, 0);
+    scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
 
     assertEquals(-1, read(5, "west").preferredReadReplica());
   }
@@ -79,7 +79,7 @@ class PreferredReadReplicaProposalTest {
   void a_replica_whose_broker_is_fenced_is_not_proposed() {
     scenario.replica(B).eligible = false;
     leadAlone(A, B);
-    scenario.fetchAs(B, A, 10, 0);
+    scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
 
     assertEquals(-1, read(5, "west").preferredReadReplica());
   }
@@ -88,7 +88,7 @@ class PreferredReadReplicaProposalTest {
   void a_replica_whose_log_does_not_hold_the_offset_is_not_proposed() {
     leadAlone(A, B);
     assertEquals(-1, read(5, "west").preferredReadReplica());
-    scenario.fetchAs(B, A, 4, 0);
+    scenario.fetchAs(B, A, /* offset= */ 4, /* lastEpoch= */ 0);
 
     assertEquals(-1, read(5, "west").preferredReadReplica());
     assertEquals(B, read(4, "west").preferredReadReplica());
@@ -96,9 +96,9 @@ class PreferredReadReplicaProposalTest {
 
   @Test
   void a_replica_whose_log_starts_behind_the_offset_is_not_proposed() {
-    scenario.replica(B).upTo(10, 0).withHighWatermark(10);
+    scenario.replica(B).inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
     scenario.replica(B).with(new LogStartAdvanced(6));
-    scenario.elect(A, 1, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.settle();
 
     assertEquals(-1, read(5, "west").preferredReadReplica());
@@ -123,7 +123,7 @@ class PreferredReadReplicaProposalTest {
 
   @Test
   void a_follower_that_serves_readers_learns_of_commits_sooner() {
-    scenario.elect(A, 1, A, B, C);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B, C);
     int withoutReaders = newsReachBAfter();
 
     scenario.fetch(B, FetchRequest.reader(ReplicaScenario.PARTITION, 1, 10, 0, 1 << 20));

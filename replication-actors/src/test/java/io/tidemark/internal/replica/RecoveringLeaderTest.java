@@ -19,7 +19,7 @@ class RecoveringLeaderTest {
   void a_leader_has_recovered_when_its_epoch_is_durable() {
     ReplicaScenario scenario = new ReplicaScenario(A, B);
     scenario.holdDisks();
-    scenario.electUncleanly(A, 3);
+    scenario.electUncleanly(A, /* leaderEpoch= */ 3);
     scenario.pump();
     assertTrue(scenario.state().recovering());
     assertTrue(scenario.proposals.isEmpty(), "not before");
@@ -35,7 +35,7 @@ class RecoveringLeaderTest {
   void a_partition_of_one_replica_recovers_without_any_follower() {
     ReplicaScenario scenario = new ReplicaScenario(A);
 
-    scenario.electUncleanly(A, 3);
+    scenario.electUncleanly(A, /* leaderEpoch= */ 3);
     scenario.pump();
 
     assertFalse(scenario.state().recovering());
@@ -46,7 +46,7 @@ class RecoveringLeaderTest {
   void a_leader_reports_its_recovery_again_after_a_not_controller_error() {
     ReplicaScenario scenario = new ReplicaScenario(A);
     scenario.holdController();
-    scenario.electUncleanly(A, 3);
+    scenario.electUncleanly(A, /* leaderEpoch= */ 3);
     scenario.pump();
     scenario.answer(scenario.proposals.poll(), ErrorCode.NOT_CONTROLLER);
     scenario.releaseController();
@@ -61,7 +61,7 @@ class RecoveringLeaderTest {
   void a_leader_that_was_elected_cleanly_proposes_nothing() {
     ReplicaScenario scenario = new ReplicaScenario(A);
 
-    scenario.elect(A, 3, A);
+    scenario.elect(A, /* leaderEpoch= */ 3, A);
     scenario.pump();
 
     assertEquals(1, scenario.state().partitionEpoch());

@@ -42,6 +42,8 @@ public final class ScenarioReplica {
   /** The cleaner whose step is outstanding; null for none. */
   public LogCleaner cleaning;
 
+  private int batchEpoch;
+
   public ScenarioReplica(int id) {
     this.id = id;
     this.brokerEpoch = 10L * id;
@@ -54,17 +56,23 @@ public final class ScenarioReplica {
     cleaning = null;
   }
 
-  /** Before the start: records of one epoch at the log's end. */
-  public ScenarioReplica with(int epoch, String... values) {
-    LogState log = disk.state();
-    return with(appended(log.highWatermark(), stored(epoch, log.endOffset(), values)));
+  /** Sets the leader epoch of the batches that the following calls put into the initial log. */
+  public ScenarioReplica inEpoch(int leaderEpoch) {
+    batchEpoch = leaderEpoch;
+    return this;
   }
 
-  /** Before the start: numbered records of one epoch up to an offset, not included. */
-  public ScenarioReplica upTo(long end, int epoch) {
+  /** Appends one batch with the given values to the log, before the replica starts. */
+  public ScenarioReplica withBatch(String... values) {
+    LogState log = disk.state();
+    return with(appended(log.highWatermark(), stored(batchEpoch, log.endOffset(), values)));
+  }
+
+  /** Appends one batch of numbered records, so that the log end offset becomes {@code end}. */
+  public ScenarioReplica withBatchUpTo(long end) {
     LogState log = disk.state();
     int count = (int) (end - log.endOffset());
-    return with(appended(log.highWatermark(), numbered(epoch, log.endOffset(), count)));
+    return with(appended(log.highWatermark(), numbered(batchEpoch, log.endOffset(), count)));
   }
 
   public ScenarioReplica with(LogEvent event) {

@@ -24,7 +24,7 @@ class UncleanHistoryTest {
   private final ScenarioReplica b = scenario.replica(B);
 
   private void writeAsUncleanLeader(int records) {
-    scenario.electUncleanly(B, 1);
+    scenario.electUncleanly(B, /* leaderEpoch= */ 1);
     scenario.crash(A);
     scenario.settle();
     for (int i = 0; i < records; i++) {
@@ -39,14 +39,14 @@ class UncleanHistoryTest {
     scenario.settle();
     assertTrue(scenario.state().isr().contains(A), "A never joined: " + a.log());
     scenario.crash(B);
-    scenario.elect(A, 2, A);
+    scenario.elect(A, /* leaderEpoch= */ 2, A);
     scenario.settle();
   }
 
   @Test
   void records_acknowledged_by_an_unclean_leader_survive_the_next_clean_election() {
-    a.upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(8));
-    b.upTo(5, 0).withHighWatermark(5);
+    a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10).with(new LogStartAdvanced(8));
+    b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
     writeAsUncleanLeader(2);
     List<String> acknowledged = b.log();
 
@@ -57,8 +57,8 @@ class UncleanHistoryTest {
 
   @Test
   void a_longer_history_of_an_unclean_leader_survives_the_next_clean_election() {
-    a.upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(8));
-    b.upTo(5, 0).withHighWatermark(5);
+    a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10).with(new LogStartAdvanced(8));
+    b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
     writeAsUncleanLeader(8);
     List<String> acknowledged = b.log();
 
@@ -69,12 +69,16 @@ class UncleanHistoryTest {
 
   @Test
   void a_reader_gets_the_new_history_where_the_old_log_began_within_a_batch() {
-    a.upTo(6, 0).upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(8));
-    b.upTo(5, 0).withHighWatermark(5);
+    a.inEpoch(0)
+        .withBatchUpTo(6)
+        .withBatchUpTo(10)
+        .withHighWatermark(10)
+        .with(new LogStartAdvanced(8));
+    b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
     writeAsUncleanLeader(8);
     failOverToA();
 
-    long read = scenario.read(A, 8, 0);
+    long read = scenario.read(A, /* offset= */ 8, /* maxWaitMs= */ 0);
     scenario.settle();
 
     assertEquals("8@1 new3", ScenarioBatches.records(scenario.fetchedBy(read).records()).get(0));
@@ -86,7 +90,7 @@ class UncleanHistoryTest {
   @Test
   void an_empty_log_that_starts_behind_the_leaders_is_filled_from_the_leaders_start() {
     a.startingAt(8);
-    b.upTo(5, 0).withHighWatermark(5);
+    b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
     writeAsUncleanLeader(8);
     List<String> acknowledged = b.log();
 
@@ -100,9 +104,14 @@ class UncleanHistoryTest {
   void s34_a_replica_in_sync_stays_complete_when_all_its_records_were_deleted_on_purpose() {
     ReplicaScenario three = new ReplicaScenario(A, B, C);
     three.replica(A).startingAt(10);
-    three.replica(B).upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(5));
+    three
+        .replica(B)
+        .inEpoch(0)
+        .withBatchUpTo(10)
+        .withHighWatermark(10)
+        .with(new LogStartAdvanced(5));
 
-    three.elect(B, 1, A, B);
+    three.elect(B, /* leaderEpoch= */ 1, A, B);
     three.settle();
 
     assertEquals(10, three.replica(A).start());

@@ -29,7 +29,7 @@ class ParkedFetchTest {
 
   @BeforeEach
   void idle() {
-    scenario.elect(LEADER, 0, LEADER, FOLLOWER);
+    scenario.elect(LEADER, /* leaderEpoch= */ 0, LEADER, FOLLOWER);
     scenario.pump();
     scenario.produce(LEADER, Acks.ALL, "first");
     passSeconds(120);
@@ -113,7 +113,7 @@ class ParkedFetchTest {
 
   @Test
   void a_follower_that_is_removed_from_the_isr_fetches_again_and_returns() {
-    scenario.elect(LEADER, 0, LEADER);
+    scenario.elect(LEADER, /* leaderEpoch= */ 0, LEADER);
     scenario.settle();
 
     assertEquals(List.of(LEADER, FOLLOWER), scenario.state().isr());

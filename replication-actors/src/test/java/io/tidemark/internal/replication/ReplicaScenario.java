@@ -126,7 +126,14 @@ public final class ReplicaScenario {
   }
 
   public ReplicaScenario keeping(long bytes, long millis) {
-    topic = new ReplicaTopicConfig(1, 1 << 20, bytes, millis, ReplicaTopicConfig.UNLIMITED, false);
+    topic =
+        new ReplicaTopicConfig(
+            /* minInsyncReplicas= */ 1,
+            /* maxBatchBytes= */ 1 << 20,
+            bytes,
+            millis,
+            ReplicaTopicConfig.UNLIMITED,
+            /* internal= */ false);
     return this;
   }
 

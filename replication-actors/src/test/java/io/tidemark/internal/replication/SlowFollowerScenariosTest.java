@@ -140,7 +140,7 @@ class SlowFollowerScenariosTest {
   void a_follower_has_2_s_for_its_first_fetch_of_an_epoch() {
     lead(2);
     scenario.isolate(C);
-    scenario.elect(A, 2, A, B, C);
+    scenario.elect(A, /* leaderEpoch= */ 2, A, B, C);
     scenario.settle();
     long token = write();
 
@@ -196,7 +196,7 @@ class SlowFollowerScenariosTest {
     scenario.crash(B);
     scenario.replica(B).eligible = false;
 
-    scenario.elect(A, 1, A);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.pump();
 
     assertEquals(Set.of(A, C), isr());
@@ -304,7 +304,7 @@ class SlowFollowerScenariosTest {
     }
     for (int offset = 1; offset <= 20; offset++) {
       pass(50);
-      scenario.fetchAs(C, A, offset, 1);
+      scenario.fetchAs(C, A, offset, /* lastEpoch= */ 1);
     }
 
     assertEquals(Set.of(A, B), isr());

@@ -10,7 +10,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.backup.QuietPort;
-import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.backup.restore.EmptyClusterCheck;
 import io.tidemark.internal.catalog.BackupCatalog;
@@ -48,7 +48,7 @@ class ManifestCaptureAttemptTest extends QuietPort {
     new ManifestCaptureAttempt(
             this,
             rounds,
-            new BackupSettings(true, 1_000, 1_000, 1_000, 200, 1_000, ""),
+            BackupSchedules.EVERY_SECOND,
             new ManifestCaptureAttempt.AttemptHistory(),
             why -> failure = why)
         .start(() -> 1, (taken, holdMs) -> cut = taken);

@@ -12,7 +12,7 @@ import io.tidemark.common.Backup;
 import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.ScriptedCluster;
-import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -130,7 +130,7 @@ class RestoreOrchestratorTest {
         new MetadataRecord.RestoreOrdered(
             1, new RestoreOrder("shared", RestoreOrder.NO_CLUSTER, LATEST, false)));
     // Each backup would move the mark.
-    production.settings = new BackupSettings(true, 3_600_000, 7_200_000, 7_200_000, 200, 1_000, "");
+    production.settings = BackupSchedules.HOURLY;
     production.newController();
     run(5_000, production);
 
@@ -149,7 +149,7 @@ class RestoreOrchestratorTest {
 
   @Test
   void the_end_of_a_rehearsal_is_backed_up_at_once() {
-    other.settings = new BackupSettings(true, 3_600_000, 7_200_000, 7_200_000, 200, 1_000, "");
+    other.settings = BackupSchedules.HOURLY;
     other.apply(restoredFromProduction(true));
     other.newController();
     run(5_000, other);

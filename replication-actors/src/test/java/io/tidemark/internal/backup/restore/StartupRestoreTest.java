@@ -11,7 +11,7 @@ import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.BackupCore;
 import io.tidemark.internal.backup.QuietPort;
-import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
 import io.tidemark.internal.catalog.BackupManifest;
@@ -84,7 +84,7 @@ class StartupRestoreTest extends QuietPort {
       add(new MetadataRecord.RestoreOrdered(i + 1, orders[i]));
     }
     failure = null;
-    core = new BackupCore(new BackupSettings(true, 1_000, 1_000, 1_000, 200, 1_000, ""), this);
+    core = new BackupCore(BackupSchedules.EVERY_SECOND, this);
     return run();
   }
 

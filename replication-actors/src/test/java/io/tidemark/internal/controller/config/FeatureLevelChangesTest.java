@@ -170,7 +170,7 @@ class FeatureLevelChangesTest {
         new ControllerFixture(
             new ControllerSettings(
                 usual.sessionTimeout(),
-                10,
+                /* maxPendingReplies= */ 10,
                 usual.leaderBalanceInterval(),
                 Map.of(),
                 usual.healing(),

@@ -15,8 +15,22 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class PartitionLeaderElectionTest {
-  private static final TopicConfig SAFE = new TopicConfig(2, false, 1 << 20, -1, -1, -1);
-  private static final TopicConfig UNCLEAN = new TopicConfig(2, true, 1 << 20, -1, -1, -1);
+  private static final TopicConfig SAFE =
+      new TopicConfig(
+          /* minInsyncReplicas= */ 2,
+          /* uncleanLeaderElection= */ false,
+          /* maxMessageBytes= */ 1 << 20,
+          /* retentionBytes= */ -1,
+          /* retentionMs= */ -1,
+          /* timestampAfterMaxMs= */ -1);
+  private static final TopicConfig UNCLEAN =
+      new TopicConfig(
+          /* minInsyncReplicas= */ 2,
+          /* uncleanLeaderElection= */ true,
+          /* maxMessageBytes= */ 1 << 20,
+          /* retentionBytes= */ -1,
+          /* retentionMs= */ -1,
+          /* timestampAfterMaxMs= */ -1);
 
   @Test
   void the_first_live_member_of_the_isr_in_assignment_order_leads() {
@@ -61,7 +75,17 @@ class PartitionLeaderElectionTest {
   void a_min_isr_of_one_empties_the_elr_as_soon_as_a_leader_is_elected() {
     PartitionState before = state(List.of(1, 2), List.of(), List.of(1, 2), -1);
     PartitionState after =
-        election(new TopicConfig(1, false, 1 << 20, -1, -1, -1), 2).elect(before).orElseThrow();
+        election(
+                new TopicConfig(
+                    /* minInsyncReplicas= */ 1,
+                    /* uncleanLeaderElection= */ false,
+                    /* maxMessageBytes= */ 1 << 20,
+                    /* retentionBytes= */ -1,
+                    /* retentionMs= */ -1,
+                    /* timestampAfterMaxMs= */ -1),
+                2)
+            .elect(before)
+            .orElseThrow();
     assertEquals(List.of(2), after.isr());
     assertEquals(List.of(), after.elr());
   }

@@ -145,7 +145,13 @@ class TopicCreationTest {
     PartitionId partition =
         withoutDefaults.create("orders", 3, Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "3"));
     assertEquals(
-        new TopicConfig(3, false, 1_052_672, -1, -1, 3_600_000),
+        new TopicConfig(
+            /* minInsyncReplicas= */ 3,
+            /* uncleanLeaderElection= */ false,
+            /* maxMessageBytes= */ 1_052_672,
+            /* retentionBytes= */ -1,
+            /* retentionMs= */ -1,
+            /* timestampAfterMaxMs= */ 3_600_000),
         withoutDefaults.image.topicsById().get(partition.topicId()).config());
     assertEquals(1, TopicConfig.DEFAULT.minIsr(1));
     assertEquals(2, TopicConfig.DEFAULT.minIsr(3));
@@ -172,7 +178,13 @@ class TopicCreationTest {
   @Test
   void retention_is_read_with_its_units() {
     assertEquals(
-        new TopicConfig(2, false, 1_052_672, 1L << 40, 604_800_000L, 60_000),
+        new TopicConfig(
+            /* minInsyncReplicas= */ 2,
+            /* uncleanLeaderElection= */ false,
+            /* maxMessageBytes= */ 1_052_672,
+            /* retentionBytes= */ 1L << 40,
+            /* retentionMs= */ 604_800_000L,
+            /* timestampAfterMaxMs= */ 60_000),
         TopicConfig.parse(
             Map.of(
                 TopicConfig.RETENTION_BYTES, "1099511627776",

@@ -257,7 +257,15 @@ class GroupCoordinatorTest {
         new CoordinatorFixture()
             .with(
                 new GroupSettings(
-                    10, 10, 1 << 16, new CoordinatorSettings(100, 1 << 10, 2_000, 100), 60_000));
+                    /* maxGroups= */ 10,
+                    /* maxMembers= */ 10,
+                    /* maxMemberBytes= */ 1 << 16,
+                    new CoordinatorSettings(
+                        /* maxPendingReplies= */ 100,
+                        /* appendBytes= */ 1 << 10,
+                        /* rewriteBytes= */ 2_000,
+                        /* retryBackoffMs= */ 100),
+                    /* offsetsRetentionMs= */ 60_000));
     small.lead(1, 4);
     small.join("a");
     for (int i = 1; i <= 100 && small.deletedBefore < 0; i++) {
@@ -277,7 +285,15 @@ class GroupCoordinatorTest {
         new CoordinatorFixture()
             .with(
                 new GroupSettings(
-                    100, 10, 1 << 16, new CoordinatorSettings(1_000, 1 << 10, 2_000, 100), 60_000));
+                    /* maxGroups= */ 100,
+                    /* maxMembers= */ 10,
+                    /* maxMemberBytes= */ 1 << 16,
+                    new CoordinatorSettings(
+                        /* maxPendingReplies= */ 1_000,
+                        /* appendBytes= */ 1 << 10,
+                        /* rewriteBytes= */ 2_000,
+                        /* retryBackoffMs= */ 100),
+                    /* offsetsRetentionMs= */ 60_000));
     busy.lead(1, 4);
     busy.hold();
     for (int i = 0; i < 60; i++) {
@@ -438,7 +454,15 @@ class GroupCoordinatorTest {
         new CoordinatorFixture()
             .with(
                 new GroupSettings(
-                    10, 10, 1 << 16, new CoordinatorSettings(100, 1 << 10, 2_000, 100), 60_000));
+                    /* maxGroups= */ 10,
+                    /* maxMembers= */ 10,
+                    /* maxMemberBytes= */ 1 << 16,
+                    new CoordinatorSettings(
+                        /* maxPendingReplies= */ 100,
+                        /* appendBytes= */ 1 << 10,
+                        /* rewriteBytes= */ 2_000,
+                        /* retryBackoffMs= */ 100),
+                    /* offsetsRetentionMs= */ 60_000));
     small.lead(1, 4);
     small.commit("", 0, 1, 5);
     small.pass(1);
@@ -484,7 +508,15 @@ class GroupCoordinatorTest {
         new CoordinatorFixture()
             .with(
                 new GroupSettings(
-                    1, 2, 1 << 16, new CoordinatorSettings(100, 1 << 10, 1 << 20, 100), 60_000));
+                    /* maxGroups= */ 1,
+                    /* maxMembers= */ 2,
+                    /* maxMemberBytes= */ 1 << 16,
+                    new CoordinatorSettings(
+                        /* maxPendingReplies= */ 100,
+                        /* appendBytes= */ 1 << 10,
+                        /* rewriteBytes= */ 1 << 20,
+                        /* retryBackoffMs= */ 100),
+                    /* offsetsRetentionMs= */ 60_000));
     small.lead(1, 4);
     small.join("a");
     small.join("b");

@@ -91,7 +91,15 @@ public final class GroupSimulation {
               LOG,
               epoch,
               new GroupSettings(
-                  60, 50, 1 << 16, new CoordinatorSettings(100, 1 << 10, 6_000, 100), retentionMs));
+                  /* maxGroups= */ 60,
+                  /* maxMembers= */ 50,
+                  /* maxMemberBytes= */ 1 << 16,
+                  new CoordinatorSettings(
+                      /* maxPendingReplies= */ 100,
+                      /* appendBytes= */ 1 << 10,
+                      /* rewriteBytes= */ 6_000,
+                      /* retryBackoffMs= */ 100),
+                  retentionMs));
       core.topicsChanged(topics());
       perform(core.start());
       tick();

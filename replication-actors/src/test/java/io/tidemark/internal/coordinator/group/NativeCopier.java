@@ -20,7 +20,13 @@ final class NativeCopier extends SimulatedCopier {
     core =
         GroupMemberCore.transactional(
             new GroupMemberSettings(
-                GROUP, name, List.of(GroupSimulation.TOPIC), 500, SESSION_MS, 60_000, 60_000));
+                GROUP,
+                name,
+                List.of(GroupSimulation.TOPIC),
+                /* heartbeatIntervalMs= */ 500,
+                SESSION_MS,
+                /* drainTimeoutMs= */ 60_000,
+                /* commitTimeoutMs= */ 60_000));
   }
 
   @Override

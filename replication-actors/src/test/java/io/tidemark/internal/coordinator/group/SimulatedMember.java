@@ -42,8 +42,8 @@ final class SimulatedMember {
                 List.of(GroupSimulation.TOPIC),
                 sessionMs / 6,
                 sessionMs,
-                1_000,
-                60_000));
+                /* drainTimeoutMs= */ 1_000,
+                /* commitTimeoutMs= */ 60_000));
     tick();
   }
 

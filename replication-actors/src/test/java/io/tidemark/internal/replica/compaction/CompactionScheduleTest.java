@@ -67,7 +67,12 @@ class CompactionScheduleTest {
 
   @Test
   void records_without_a_lag_start_a_pass_that_leaves_all_other_young_ones() {
-    with(new CompactionSettings(DAY, 0.5, DAY, 7 * DAY));
+    with(
+        new CompactionSettings(
+            /* deleteRetentionMs= */ DAY,
+            /* minCleanableDirtyRatio= */ 0.5,
+            /* minLagMs= */ DAY,
+            /* maxLagMs= */ 7 * DAY));
     partition.write("a=1", "s=1", "a=2");
     partition.pass(10 * MINUTE);
     RecordBatchBuilder state = CompactedPartition.builder();
@@ -87,7 +92,12 @@ class CompactionScheduleTest {
   @Test
   void a_sweep_needs_a_third_of_dead_bytes_unless_the_ratio_is_lower() {
     for (double ratio : List.of(0.5, 0.01)) {
-      with(new CompactionSettings(DAY, ratio, 0, Long.MAX_VALUE));
+      with(
+          new CompactionSettings(
+              /* deleteRetentionMs= */ DAY,
+              ratio,
+              /* minLagMs= */ 0,
+              /* maxLagMs= */ Long.MAX_VALUE));
       writeKeys(0, 20);
       writeKeys(0, 5);
 
@@ -137,7 +147,12 @@ class CompactionScheduleTest {
 
   @Test
   void records_below_the_minimum_lag_stay_and_replace_nothing_until_they_are_old_enough() {
-    with(new CompactionSettings(DAY, 0.1, 60 * MINUTE, Long.MAX_VALUE));
+    with(
+        new CompactionSettings(
+            /* deleteRetentionMs= */ DAY,
+            /* minCleanableDirtyRatio= */ 0.1,
+            /* minLagMs= */ 60 * MINUTE,
+            /* maxLagMs= */ Long.MAX_VALUE));
     partition.write("a=1", "a=2");
     partition.pass(50 * MINUTE);
     partition.write("a=3", "a=4");
@@ -168,7 +183,12 @@ class CompactionScheduleTest {
 
   @Test
   void c12_the_maximum_lag_removes_a_single_value_and_frees_all_older_events() {
-    with(new CompactionSettings(DAY, 0.5, 0, 4 * MINUTE));
+    with(
+        new CompactionSettings(
+            /* deleteRetentionMs= */ DAY,
+            /* minCleanableDirtyRatio= */ 0.5,
+            /* minLagMs= */ 0,
+            /* maxLagMs= */ 4 * MINUTE));
     writeKeys(0, 20);
     partition.pass(MINUTE);
     partition.write("k100=");
@@ -185,7 +205,12 @@ class CompactionScheduleTest {
 
   @Test
   void c12_the_maximum_lag_also_erases_records_below_the_start_offset() {
-    with(new CompactionSettings(DAY, 0.5, 0, 4 * MINUTE));
+    with(
+        new CompactionSettings(
+            /* deleteRetentionMs= */ DAY,
+            /* minCleanableDirtyRatio= */ 0.5,
+            /* minLagMs= */ 0,
+            /* maxLagMs= */ 4 * MINUTE));
     writeKeys(0, 3);
     partition.pass(MINUTE);
     long written = partition.log(1).sequenceNr();
@@ -199,7 +224,15 @@ class CompactionScheduleTest {
 
   @Test
   void an_open_transaction_that_delays_the_maximum_lag_is_reported() {
-    partition = new CompactedPartition(new CompactionSettings(DAY, 0.5, 0, 4 * MINUTE), TINY, 1);
+    partition =
+        new CompactedPartition(
+            new CompactionSettings(
+                /* deleteRetentionMs= */ DAY,
+                /* minCleanableDirtyRatio= */ 0.5,
+                /* minLagMs= */ 0,
+                /* maxLagMs= */ 4 * MINUTE),
+            TINY,
+            1);
     partition.store(
         1, 0, builder("a=1").build(0, -1), inTransaction(7, 0, "b=1"), builder("a=").build(0, -1));
     partition.scenario.elect(1, 1, 1);

@@ -29,7 +29,7 @@ class LeadershipCheckTest {
 
   @BeforeEach
   void aLeadsWithOneRecord() {
-    scenario.elect(A, 1, A, B, C);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B, C);
     scenario.settle();
     scenario.produce(A, Acks.ALL, "m");
     scenario.settle();
@@ -58,7 +58,7 @@ class LeadershipCheckTest {
   @Test
   void an_isolated_leader_does_not_return_a_stale_offset() {
     scenario.isolate(A);
-    scenario.elect(B, 2, B, C);
+    scenario.elect(B, /* leaderEpoch= */ 2, B, C);
     scenario.settle();
     scenario.produce(B, Acks.ALL, "newer");
     scenario.settle();
@@ -73,7 +73,7 @@ class LeadershipCheckTest {
 
   @Test
   void a_leader_learns_from_a_follower_that_it_was_replaced() {
-    scenario.decide(B, 2, B, C);
+    scenario.decide(B, /* leaderEpoch= */ 2, B, C);
     scenario.tell(B);
 
     long asked = askLatest();
@@ -123,7 +123,7 @@ class LeadershipCheckTest {
     scenario.pump();
     assertNull(scenario.listed(asked));
 
-    scenario.elect(A, 1, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
 
     assertEquals(1, scenario.listed(asked).offset());
   }
@@ -132,16 +132,16 @@ class LeadershipCheckTest {
   void the_only_replica_in_sync_answers_at_once() {
     scenario.replica(B).eligible = false;
     scenario.replica(C).eligible = false;
-    scenario.elect(A, 1, A);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
 
     assertEquals(1, scenario.listed(askLatest()).offset());
   }
 
   /** A's log ends at offset 1, and A does not know that B leads and has committed more. */
   private void aIsReplacedUnnoticed() {
-    scenario.elect(A, 2, A, B, C);
+    scenario.elect(A, /* leaderEpoch= */ 2, A, B, C);
     scenario.settle();
-    scenario.decide(B, 3, B, C);
+    scenario.decide(B, /* leaderEpoch= */ 3, B, C);
     scenario.tell(B);
     scenario.tell(C);
   }

@@ -50,7 +50,7 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void size_retention_keeps_at_least_the_configured_bytes_and_followers_apply_it_too() {
-    scenario.keeping(2L * LARGE, ReplicaTopicConfig.UNLIMITED).elect(A, 0, A, B, C);
+    scenario.keeping(/* bytes= */ 2L * LARGE, ReplicaTopicConfig.UNLIMITED).elect(A, 0, A, B, C);
     scenario.settle();
     write(8);
 
@@ -65,7 +65,7 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void a_log_that_grows_quickly_does_not_wait_for_the_next_check() {
-    scenario.keeping(2L * LARGE, ReplicaTopicConfig.UNLIMITED).elect(A, 0, A);
+    scenario.keeping(/* bytes= */ 2L * LARGE, ReplicaTopicConfig.UNLIMITED).elect(A, 0, A);
     scenario.settle();
     int enough = (64 << 20) / LARGE + 1;
 
@@ -78,7 +78,7 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void time_retention_deletes_all_expired_records() {
-    scenario.keeping(ReplicaTopicConfig.UNLIMITED, 1_000).elect(A, 0, A, B, C);
+    scenario.keeping(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1_000).elect(A, 0, A, B, C);
     scenario.settle();
     write(3);
 
@@ -95,7 +95,7 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void one_record_with_microseconds_for_milliseconds_does_not_stop_retention_by_time() {
-    scenario.keeping(ReplicaTopicConfig.UNLIMITED, 1_000).elect(A, 0, A, B, C);
+    scenario.keeping(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1_000).elect(A, 0, A, B, C);
     scenario.settle();
     RecordBatchBuilder odd = new RecordBatchBuilder(Compression.NONE, 64);
     odd.append(WRITTEN_AT * 1_000, null, ByteBuffer.allocate(LARGE), List.of());
@@ -111,7 +111,7 @@ class LogStartOffsetTrackerTest {
   @Test
   void retention_never_goes_beyond_the_high_watermark() {
     scenario.holdController();
-    scenario.keeping(1, 1).elect(A, 0, A, B, C);
+    scenario.keeping(/* bytes= */ 1, /* millis= */ 1).elect(A, 0, A, B, C);
     scenario.settle();
     write(2);
     scenario.isolate(B);
@@ -136,7 +136,7 @@ class LogStartOffsetTrackerTest {
     scenario.settle();
     assertEquals(0, a.start());
 
-    scenario.keeping(1, 1).elect(A, 0, A, B, C);
+    scenario.keeping(/* bytes= */ 1, /* millis= */ 1).elect(A, 0, A, B, C);
     checkRetention(B, Long.MAX_VALUE);
     scenario.settle();
 
@@ -145,7 +145,7 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void a_new_log_start_is_written_after_the_pending_append() {
-    scenario.keeping(ReplicaTopicConfig.UNLIMITED, 1).elect(A, 0, A);
+    scenario.keeping(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1).elect(A, 0, A);
     scenario.settle();
     write(1);
     scenario.produce(A, Acks.LEADER, "in flight");
@@ -160,9 +160,9 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void a_follower_adopts_the_leader_log_start_at_once_because_it_is_committed() {
-    a.upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(8));
-    b.upTo(10, 0).withHighWatermark(5);
-    scenario.elect(A, 1, A, B);
+    a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10).with(new LogStartAdvanced(8));
+    b.inEpoch(0).withBatchUpTo(10).withHighWatermark(5);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.persisted(A);
     scenario.deliver(scenario.intercept(p -> p.from() == B));
     scenario.deliver(scenario.intercept(p -> p.to() == B));
@@ -176,7 +176,7 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void delete_records_is_answered_when_the_new_log_start_is_durable() {
-    scenario.elect(A, 0, A, B, C);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(4);
     scenario.holdDisks();
@@ -188,13 +188,13 @@ class LogStartOffsetTrackerTest {
 
     assertEquals(3, scenario.deletion(deletion).logStartOffset());
     assertEquals(3, b.start());
-    long below = scenario.read(A, 2, 0);
+    long below = scenario.read(A, /* offset= */ 2, /* maxWaitMs= */ 0);
     assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchedBy(below).error());
   }
 
   @Test
   void offset_minus_one_deletes_all_committed_records_and_a_repeated_deletion_succeeds() {
-    scenario.elect(A, 0, A, B, C);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(2);
 
@@ -208,7 +208,7 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void deleted_records_do_not_come_back_with_the_next_leader() {
-    scenario.elect(A, 0, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     write(4);
     scenario.isolate(B);
@@ -226,7 +226,7 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void uncommitted_records_cannot_be_deleted() {
-    scenario.elect(A, 0, A, B, C);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(1);
 
@@ -241,21 +241,21 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void a_deletion_under_way_fails_when_leadership_ends() {
-    scenario.elect(A, 0, A, B, C);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(1);
     scenario.holdDisks();
     long deletion = scenario.deleteBefore(A, 1);
 
-    scenario.elect(B, 1, A, B, C);
+    scenario.elect(B, /* leaderEpoch= */ 1, A, B, C);
 
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.deletion(deletion).error());
   }
 
   @Test
   void the_earliest_offset_is_the_log_s_start() {
-    a.upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(4));
-    scenario.elect(A, 1, A);
+    a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10).with(new LogStartAdvanced(4));
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.settle();
 
     assertEquals(4, scenario.list(A, Position.EARLIEST, -1).offset());
@@ -263,8 +263,8 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void the_first_record_of_a_time_is_found_below_the_high_watermark() {
-    a.upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(4));
-    scenario.elect(A, 1, A);
+    a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10).with(new LogStartAdvanced(4));
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.settle();
 
     ListOffsetsResponse found = scenario.list(A, Position.AT_TIME, WRITTEN_AT);
@@ -277,9 +277,9 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void s19_a_new_leader_reports_no_timestamp_miss_until_its_high_watermark_is_current() {
-    a.upTo(2, 0).upTo(5, 0).withHighWatermark(2);
-    b.upTo(5, 0).withHighWatermark(5);
-    scenario.elect(A, 1, A, B);
+    a.inEpoch(0).withBatchUpTo(2).withBatchUpTo(5).withHighWatermark(2);
+    b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.persisted(A);
 
     assertEquals(0, scenario.list(A, Position.AT_TIME, WRITTEN_AT).offset());

@@ -14,7 +14,7 @@ import io.tidemark.internal.replica.ScenarioReplica;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaMemoryAccount;
 import io.tidemark.internal.replication.ReplicaScenario;
-import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaSettingsBuilder;
 import java.nio.ByteBuffer;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,7 +34,7 @@ class PendingProducesTest {
   @BeforeEach
   void lead() {
     scenario.holdController();
-    scenario.elect(A, 0, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.crash(B);
     scenario.pump();
   }
@@ -49,7 +49,7 @@ class PendingProducesTest {
   }
 
   private void followerHas(long offset) {
-    scenario.fetchAs(B, A, offset, 0);
+    scenario.fetchAs(B, A, offset, /* lastEpoch= */ 0);
   }
 
   private long offsetOf(long token) {
@@ -186,7 +186,7 @@ class PendingProducesTest {
     scenario = new ReplicaScenario(A, B).minInsync(minInsync);
     scenario.replica(A).startingAt(7);
     scenario.holdController();
-    scenario.elect(A, 0, A);
+    scenario.elect(A, /* leaderEpoch= */ 0, A);
     scenario.crash(B);
     scenario.pump();
   }
@@ -202,7 +202,7 @@ class PendingProducesTest {
 
   @Test
   void a_replica_that_began_after_a_deletion_tells_new_producers_from_earlier_ones() {
-    scenario.elect(A, 1, A);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.pump();
     write(Acks.LEADER, 0, "deleted");
     scenario.pump();
@@ -210,7 +210,7 @@ class PendingProducesTest {
     scenario.pump();
     scenario.restart(B);
     scenario.settle();
-    scenario.elect(B, 2, B);
+    scenario.elect(B, /* leaderEpoch= */ 2, B);
     scenario.pump();
 
     long overtaking = scenario.produce(B, Acks.LEADER, batchOf(PRODUCER + 1, 0, 1, "second"));
@@ -236,9 +236,9 @@ class PendingProducesTest {
   @ValueSource(ints = {A, B})
   void a_batch_that_was_refused_before_the_leader_began_is_not_overtaken(int leader) {
     leadWithoutTheFirstRecords(1);
-    scenario.elect(leader, 1, leader);
+    scenario.elect(leader, /* leaderEpoch= */ 1, leader);
     assertTrue(scenario.errorOf(write(Acks.LEADER, 0, "m")).isRetriable());
-    scenario.elect(A, 2, A);
+    scenario.elect(A, /* leaderEpoch= */ 2, A);
     scenario.pump();
     long early = write(Acks.LEADER, 1, "m");
     long retry = write(Acks.LEADER, 0, "m");
@@ -296,11 +296,9 @@ class PendingProducesTest {
 
   @Test
   void the_backlog_of_unwritten_bytes_is_bounded() {
-    scenario =
-        new ReplicaScenario(
-            new ReplicaSettings(1 << 20, 500, 1, 30_000, 2_000, 50, 2_000, 30_000), A);
+    scenario = new ReplicaScenario(new ReplicaSettingsBuilder().pendingMaxBytes(2_000).build(), A);
     a = scenario.replica(A);
-    scenario.elect(A, 0, A);
+    scenario.elect(A, /* leaderEpoch= */ 0, A);
     scenario.pump();
     String large = "x".repeat(1_500);
     scenario.produce(A, Acks.LEADER, large);
@@ -316,7 +314,7 @@ class PendingProducesTest {
 
   private void leadWithMemory(long bytes) {
     a.core.countIn(new ReplicaMemoryAccount(new MemoryBudget(bytes), "orders"));
-    scenario.elect(A, 1, A);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.pump();
   }
 
@@ -420,7 +418,7 @@ class PendingProducesTest {
 
   @Test
   void nothing_is_written_before_the_epochs_own_entry_is_durable() {
-    scenario.elect(A, 1, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
 
     long early = scenario.produce(A, Acks.LEADER, "m");
 

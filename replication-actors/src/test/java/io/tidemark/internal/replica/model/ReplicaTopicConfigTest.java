@@ -22,8 +22,15 @@ class ReplicaTopicConfigTest {
 
   private void lead(long timestampAfterMaxMs, boolean internal) {
     long all = ReplicaTopicConfig.UNLIMITED;
-    scenario.ruledBy(new ReplicaTopicConfig(1, 1 << 20, all, all, timestampAfterMaxMs, internal));
-    scenario.elect(A, 0, A);
+    scenario.ruledBy(
+        new ReplicaTopicConfig(
+            /* minInsyncReplicas= */ 1,
+            /* maxBatchBytes= */ 1 << 20,
+            all,
+            all,
+            timestampAfterMaxMs,
+            internal));
+    scenario.elect(A, /* leaderEpoch= */ 0, A);
     scenario.settle();
   }
 

@@ -38,11 +38,11 @@ class CatchUpThrottleTest {
   @BeforeEach
   void committedRecords() {
     b.throttle = throttle(new TokenBucket(0), new TokenBucket(0), new CatchUpScheduler(1), turns);
-    a.with(0, "1").with(0, "2").with(0, "3").withHighWatermark(3);
+    a.inEpoch(0).withBatch("1").withBatch("2").withBatch("3").withHighWatermark(3);
   }
 
   private void lead() {
-    scenario.elect(A, 1, A);
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.persisted(A);
   }
 
@@ -120,7 +120,7 @@ class CatchUpThrottleTest {
   @Test
   void a_follower_with_all_committed_records_joins_the_isr_without_a_turn() {
     otherGetsTurn();
-    b.with(0, "1").with(0, "2").with(0, "3");
+    b.inEpoch(0).withBatch("1").withBatch("2").withBatch("3");
     lead();
     fetchAndAnswer();
     scenario.settle();
@@ -160,12 +160,12 @@ class CatchUpThrottleTest {
   void a_joining_follower_that_stops_fetching_delays_others_only_briefly() {
     lead();
     scenario.crash(B);
-    scenario.ask(A, scenario.request(B, 0, -1, 0));
+    scenario.ask(A, scenario.request(B, /* offset= */ 0, /* lastEpoch= */ -1, /* maxWaitMs= */ 0));
     for (int i = 4; i <= 6; i++) {
       scenario.produce(A, Acks.ALL, String.valueOf(i));
       scenario.persisted(A);
     }
-    scenario.ask(A, scenario.request(B, 3, 0, 0));
+    scenario.ask(A, scenario.request(B, /* offset= */ 3, /* lastEpoch= */ 0, /* maxWaitMs= */ 0));
     long token = scenario.produce(A, Acks.ALL, "7");
     scenario.persisted(A);
     assertEquals(6, a.highWatermark());
@@ -194,7 +194,9 @@ class CatchUpThrottleTest {
     CatchUpScheduler far = new CatchUpScheduler(1);
     b.throttle = throttle(new TokenBucket(0), new TokenBucket(0), far, turns);
     far.opensAt(OTHER, scenario.now());
-    a.upTo(4 + CatchUpThrottle.NEAR_RECORDS, 0).withHighWatermark(4 + CatchUpThrottle.NEAR_RECORDS);
+    a.inEpoch(0)
+        .withBatchUpTo(4 + CatchUpThrottle.NEAR_RECORDS)
+        .withHighWatermark(4 + CatchUpThrottle.NEAR_RECORDS);
     lead();
     fetchAndAnswer();
 
@@ -249,7 +251,7 @@ class CatchUpThrottleTest {
     fetchAndAnswer();
     assertTrue(scenario.network.isEmpty());
 
-    scenario.elect(A, 1, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.pass(0);
 
     assertEquals(ReplicaSettings.DEFAULT.fetchMaxBytes(), fetched().maxBytes());
@@ -307,7 +309,7 @@ class CatchUpThrottleTest {
   @Test
   void a_long_turn_ends_between_two_fetches() {
     for (int i = 0; i < 100; i++) {
-      a.with(0, "x".repeat(100_000));
+      a.inEpoch(0).withBatch("x".repeat(100_000));
     }
     a.withHighWatermark(103);
     lead();

@@ -27,16 +27,16 @@ class EpochScenariosTest {
 
   @Test
   void s01_a_restarted_follower_that_is_elected_keeps_committed_records() {
-    a.with(0, "m0").with(0, "m1").withHighWatermark(2);
-    b.with(0, "m0").with(0, "m1").withHighWatermark(1);
-    scenario.elect(A, 0, A, B);
+    a.inEpoch(0).withBatch("m0").withBatch("m1").withHighWatermark(2);
+    b.inEpoch(0).withBatch("m0").withBatch("m1").withHighWatermark(1);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.pump();
 
     scenario.crash(B);
     scenario.restart(B);
     scenario.pump();
     scenario.crash(A);
-    scenario.elect(B, 1, B);
+    scenario.elect(B, /* leaderEpoch= */ 1, B);
     scenario.settle();
 
     assertEquals(List.of("0@0 m0", "1@0 m1"), b.log());
@@ -45,9 +45,9 @@ class EpochScenariosTest {
 
   @Test
   void s02_a_former_leader_drops_the_record_that_the_new_leader_overwrote() {
-    a.with(0, "m1").with(0, "m2").withHighWatermark(1);
-    b.with(0, "m1").withHighWatermark(1);
-    scenario.decide(B, 1, B);
+    a.inEpoch(0).withBatch("m1").withBatch("m2").withHighWatermark(1);
+    b.inEpoch(0).withBatch("m1").withHighWatermark(1);
+    scenario.decide(B, /* leaderEpoch= */ 1, B);
     b.newCore(ReplicaScenario.PARTITION, ReplicaSettings.DEFAULT);
     scenario.input(B, new ReplicaInput.LogRecovered(b.disk.state()));
     scenario.tell(B);
@@ -55,22 +55,22 @@ class EpochScenariosTest {
     scenario.produce(B, Acks.LEADER, "m3");
     scenario.pump();
 
-    FetchResponse answer = scenario.fetchAs(A, B, 2, 0);
+    FetchResponse answer = scenario.fetchAs(A, B, /* offset= */ 2, /* lastEpoch= */ 0);
     scenario.sendViews();
     scenario.settle();
 
-    assertEquals(new Diverging(0, 1), answer.diverging());
+    assertEquals(new Diverging(/* epoch= */ 0, /* endOffset= */ 1), answer.diverging());
     assertEquals(List.of("0@0 m1", "1@1 m3"), a.log());
     assertEquals(b.log(), a.log());
   }
 
   @Test
   void s03_after_a_fast_failover_the_follower_truncates_to_the_end_of_its_own_epoch() {
-    a.upTo(5, 0).upTo(7, 0).upTo(9, 2);
-    b.upTo(5, 0).upTo(9, 1);
+    a.inEpoch(0).withBatchUpTo(5).withBatchUpTo(7).inEpoch(2).withBatchUpTo(9);
+    b.inEpoch(0).withBatchUpTo(5).inEpoch(1).withBatchUpTo(9);
     assertEquals(5, FollowerLogRules.cutAt(b.disk.state(), 0, 0, 7));
 
-    scenario.elect(A, 2, A);
+    scenario.elect(A, /* leaderEpoch= */ 2, A);
     scenario.settle();
 
     assertEquals("0@0 2@7", b.epochs());
@@ -79,9 +79,9 @@ class EpochScenariosTest {
 
   @Test
   void s04_logs_that_differ_in_several_epochs_converge_in_several_rounds() {
-    a.with(0, "a0").with(2, "a1").with(5, "a2");
-    b.with(0, "a0").with(2, "a1").with(4, "b2");
-    scenario.elect(A, 5, A);
+    a.inEpoch(0).withBatch("a0").inEpoch(2).withBatch("a1").inEpoch(5).withBatch("a2");
+    b.inEpoch(0).withBatch("a0").inEpoch(2).withBatch("a1").inEpoch(4).withBatch("b2");
+    scenario.elect(A, /* leaderEpoch= */ 5, A);
 
     scenario.settle();
 
@@ -90,8 +90,17 @@ class EpochScenariosTest {
   }
 
   private void leaderWithSixEpochs() {
-    a.upTo(2, 0).upTo(8, 3).upTo(13, 4).upTo(14, 7).upTo(17, 9);
-    scenario.elect(A, 10, A);
+    a.inEpoch(0)
+        .withBatchUpTo(2)
+        .inEpoch(3)
+        .withBatchUpTo(8)
+        .inEpoch(4)
+        .withBatchUpTo(13)
+        .inEpoch(7)
+        .withBatchUpTo(14)
+        .inEpoch(9)
+        .withBatchUpTo(17);
+    scenario.elect(A, /* leaderEpoch= */ 10, A);
     scenario.pump();
   }
 
@@ -100,11 +109,19 @@ class EpochScenariosTest {
     leaderWithSixEpochs();
 
     assertEquals("0@0 3@2 4@8 7@13 9@14 10@17", a.epochs());
-    assertEquals(new Diverging(0, 2), scenario.fetchAs(B, A, 5, 2).diverging());
-    assertEquals(new Diverging(4, 13), scenario.fetchAs(B, A, 6, 6).diverging());
-    assertEquals(new Diverging(10, 17), scenario.fetchAs(B, A, 18, 10).diverging());
-    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchAs(B, A, 17, 11).error());
-    assertNull(scenario.fetchAs(B, A, 14, 7).diverging());
+    assertEquals(
+        new Diverging(/* epoch= */ 0, /* endOffset= */ 2),
+        scenario.fetchAs(B, A, /* offset= */ 5, /* lastEpoch= */ 2).diverging());
+    assertEquals(
+        new Diverging(/* epoch= */ 4, /* endOffset= */ 13),
+        scenario.fetchAs(B, A, /* offset= */ 6, /* lastEpoch= */ 6).diverging());
+    assertEquals(
+        new Diverging(/* epoch= */ 10, /* endOffset= */ 17),
+        scenario.fetchAs(B, A, /* offset= */ 18, /* lastEpoch= */ 10).diverging());
+    assertEquals(
+        ErrorCode.OFFSET_OUT_OF_RANGE,
+        scenario.fetchAs(B, A, /* offset= */ 17, /* lastEpoch= */ 11).error());
+    assertNull(scenario.fetchAs(B, A, /* offset= */ 14, /* lastEpoch= */ 7).diverging());
   }
 
   @Test
@@ -115,18 +132,29 @@ class EpochScenariosTest {
     scenario.restart(A);
     scenario.pump();
 
-    assertEquals(new Diverging(3, 8), scenario.fetchAs(B, A, 9, 3).diverging());
-    assertEquals(new Diverging(2, 5), scenario.fetchAs(B, A, 8, 2).diverging());
-    assertNull(scenario.fetchAs(B, A, 5, 0).diverging());
-    assertEquals(ErrorCode.NONE, scenario.fetchAs(B, A, 5, 0).error());
-    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchAs(B, A, 0, 0).error());
+    assertEquals(
+        new Diverging(/* epoch= */ 3, /* endOffset= */ 8),
+        scenario.fetchAs(B, A, /* offset= */ 9, /* lastEpoch= */ 3).diverging());
+    assertEquals(
+        new Diverging(/* epoch= */ 2, /* endOffset= */ 5),
+        scenario.fetchAs(B, A, /* offset= */ 8, /* lastEpoch= */ 2).diverging());
+    assertNull(scenario.fetchAs(B, A, /* offset= */ 5, /* lastEpoch= */ 0).diverging());
+    assertEquals(
+        ErrorCode.NONE, scenario.fetchAs(B, A, /* offset= */ 5, /* lastEpoch= */ 0).error());
+    assertEquals(
+        ErrorCode.OFFSET_OUT_OF_RANGE,
+        scenario.fetchAs(B, A, /* offset= */ 0, /* lastEpoch= */ 0).error());
   }
 
   @Test
   void s07_an_epoch_without_records_is_dropped_and_fetching_continues() {
-    a.upTo(5, 4).with(new LeaderEpochStarted(6, 5));
-    b.upTo(5, 4).with(new LeaderEpochStarted(5, 5));
-    scenario.elect(A, 6, A);
+    a.inEpoch(4)
+        .withBatchUpTo(5)
+        .with(new LeaderEpochStarted(/* epoch= */ 6, /* startOffset= */ 5));
+    b.inEpoch(4)
+        .withBatchUpTo(5)
+        .with(new LeaderEpochStarted(/* epoch= */ 5, /* startOffset= */ 5));
+    scenario.elect(A, /* leaderEpoch= */ 6, A);
     scenario.settle();
 
     scenario.produce(A, Acks.LEADER, "next");
@@ -138,9 +166,9 @@ class EpochScenariosTest {
 
   @Test
   void s08_records_of_an_epoch_unknown_to_the_leader_are_truncated() {
-    a.upTo(5, 0);
-    b.upTo(5, 0).with(1, "unknown");
-    scenario.elect(A, 2, A);
+    a.inEpoch(0).withBatchUpTo(5);
+    b.inEpoch(0).withBatchUpTo(5).inEpoch(1).withBatch("unknown");
+    scenario.elect(A, /* leaderEpoch= */ 2, A);
 
     scenario.settle();
 
@@ -150,14 +178,14 @@ class EpochScenariosTest {
 
   @Test
   void s09_a_follower_that_missed_an_epoch_of_the_same_leader_reconciles() {
-    a.upTo(5, 3);
-    b.upTo(5, 3);
-    scenario.elect(A, 3, A);
+    a.inEpoch(3).withBatchUpTo(5);
+    b.inEpoch(3).withBatchUpTo(5);
+    scenario.elect(A, /* leaderEpoch= */ 3, A);
     scenario.settle();
     scenario.isolate(B);
-    scenario.elect(A, 4, A);
+    scenario.elect(A, /* leaderEpoch= */ 4, A);
     scenario.pump();
-    scenario.elect(A, 5, A);
+    scenario.elect(A, /* leaderEpoch= */ 5, A);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "of epoch 5");
     scenario.settle();
@@ -170,7 +198,7 @@ class EpochScenariosTest {
 
   @Test
   void s10_a_log_of_epoch_0_alone_comes_back_with_its_epoch() {
-    scenario.elect(A, 0, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m0");
     scenario.settle();

@@ -27,14 +27,14 @@ class DelayedFetchesTest {
   @BeforeEach
   void lead() {
     scenario.holdController();
-    scenario.elect(A, 0, A, B, C);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.crash(B);
     scenario.crash(C);
     scenario.pump();
   }
 
   private long fetch(int follower, long offset, long highWatermark, int minBytes) {
-    FetchRequest any = scenario.request(follower, offset, 0, 500);
+    FetchRequest any = scenario.request(follower, offset, /* lastEpoch= */ 0, /* maxWaitMs= */ 500);
     return scenario.ask(
         A,
         new FetchRequest(
@@ -195,7 +195,7 @@ class DelayedFetchesTest {
   void a_waiting_fetch_fails_when_leadership_ends_and_does_not_name_the_old_leader() {
     long waiting = fetch(B, 0, 0, 1);
 
-    scenario.elect(C, 1, C);
+    scenario.elect(C, /* leaderEpoch= */ 1, C);
 
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.fetchedBy(waiting).error());
     assertEquals(-1, scenario.fetchedBy(waiting).currentLeader().leaderId());
@@ -203,7 +203,7 @@ class DelayedFetchesTest {
 
   @Test
   void a_reader_is_woken_by_the_high_watermark() {
-    long waiting = scenario.read(A, 0, 500);
+    long waiting = scenario.read(A, /* offset= */ 0, /* maxWaitMs= */ 500);
     append("m");
     assertNull(scenario.fetchedBy(waiting));
 
@@ -215,14 +215,16 @@ class DelayedFetchesTest {
 
   @Test
   void nothing_is_answered_before_the_epochs_own_entry_is_durable() {
-    scenario.elect(A, 1, A, B, C);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B, C);
 
-    assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, scenario.fetchAs(B, A, 0, -1).error());
+    assertEquals(
+        ErrorCode.UNKNOWN_LEADER_EPOCH,
+        scenario.fetchAs(B, A, /* offset= */ 0, /* lastEpoch= */ -1).error());
   }
 
   @Test
   void the_epoch_is_checked_before_the_role() {
-    scenario.elect(C, 2, C);
+    scenario.elect(C, /* leaderEpoch= */ 2, C);
 
     FetchRequest newer = FetchRequest.reader(ReplicaScenario.PARTITION, 3, 0, 0, 1);
     FetchRequest older = FetchRequest.reader(ReplicaScenario.PARTITION, 1, 0, 0, 1);

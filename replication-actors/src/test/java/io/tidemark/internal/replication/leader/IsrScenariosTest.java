@@ -49,12 +49,12 @@ class IsrScenariosTest {
 
   @Test
   void s20_a_follower_joins_when_it_has_reached_the_leaders_epoch() {
-    a.upTo(10, 0).withHighWatermark(5);
+    a.inEpoch(0).withBatchUpTo(10).withHighWatermark(5);
     leadAlone(1, A, B);
 
-    scenario.fetchAs(C, A, 7, 0);
+    scenario.fetchAs(C, A, /* offset= */ 7, /* lastEpoch= */ 0);
     assertTrue(scenario.proposals.isEmpty());
-    scenario.fetchAs(C, A, 10, 0);
+    scenario.fetchAs(C, A, /* offset= */ 10, /* lastEpoch= */ 0);
 
     assertEquals(Set.of(A, B, C), Set.copyOf(scenario.proposals.peek().isr()));
   }
@@ -64,17 +64,17 @@ class IsrScenariosTest {
     scenario.replica(C).eligible = false;
     leadAlone(1, A, B);
 
-    scenario.fetchAs(C, A, 0, -1);
+    scenario.fetchAs(C, A, /* offset= */ 0, /* lastEpoch= */ -1);
 
     assertTrue(scenario.proposals.isEmpty());
   }
 
   @Test
   void a_follower_that_still_has_deleted_records_is_not_proposed() {
-    a.upTo(10, 1).withHighWatermark(10).with(new LogStartAdvanced(10));
+    a.inEpoch(1).withBatchUpTo(10).withHighWatermark(10).with(new LogStartAdvanced(10));
     leadAlone(2, A, B);
 
-    scenario.fetchAs(C, A, 10, 0);
+    scenario.fetchAs(C, A, /* offset= */ 10, /* lastEpoch= */ 0);
 
     assertTrue(scenario.proposals.isEmpty());
   }
@@ -83,7 +83,8 @@ class IsrScenariosTest {
   void a_follower_whose_fetch_waits_joins_as_soon_as_its_broker_is_eligible() {
     scenario.replica(C).eligible = false;
     leadAlone(0, A, B);
-    scenario.ask(A, scenario.request(C, 0, -1, 10_000));
+    scenario.ask(
+        A, scenario.request(C, /* offset= */ 0, /* lastEpoch= */ -1, /* maxWaitMs= */ 10_000));
     assertTrue(scenario.proposals.isEmpty());
     scenario.replica(C).eligible = true;
 
@@ -96,28 +97,30 @@ class IsrScenariosTest {
   @Test
   void a_follower_whose_fetch_was_out_of_range_does_not_join_by_an_earlier_fetch() {
     scenario.replica(C).eligible = false;
-    a.upTo(10, 0).withHighWatermark(10);
+    a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
     leadAlone(1, A, B);
-    scenario.fetchAs(C, A, 10, 0);
-    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchAs(C, A, 10, -1).error());
+    scenario.fetchAs(C, A, /* offset= */ 10, /* lastEpoch= */ 0);
+    assertEquals(
+        ErrorCode.OFFSET_OUT_OF_RANGE,
+        scenario.fetchAs(C, A, /* offset= */ 10, /* lastEpoch= */ -1).error());
     scenario.replica(C).eligible = true;
 
     scenario.tell(A);
 
     assertTrue(scenario.proposals.isEmpty());
-    scenario.fetchAs(C, A, 10, 0);
+    scenario.fetchAs(C, A, /* offset= */ 10, /* lastEpoch= */ 0);
     assertEquals(Set.of(A, B, C), Set.copyOf(scenario.proposals.peek().isr()));
   }
 
   @Test
   void s21_while_a_follower_is_joining_the_high_watermark_waits_for_it() {
     leadAlone(0, A, B);
-    scenario.fetchAs(B, A, 0, -1);
-    scenario.fetchAs(C, A, 0, -1);
+    scenario.fetchAs(B, A, /* offset= */ 0, /* lastEpoch= */ -1);
+    scenario.fetchAs(C, A, /* offset= */ 0, /* lastEpoch= */ -1);
     assertEquals(1, scenario.proposals.size());
     append(10);
 
-    scenario.fetchAs(B, A, 10, 0);
+    scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
 
     assertEquals(0, a.highWatermark());
   }
@@ -127,15 +130,15 @@ class IsrScenariosTest {
   void s21_the_high_watermark_ignores_the_progress_of_an_earlier_incarnation() {
     leadAlone(0, A, B);
     append(1);
-    scenario.fetchAs(B, A, 1, 0);
-    scenario.fetchAs(C, A, 1, 0);
+    scenario.fetchAs(B, A, /* offset= */ 1, /* lastEpoch= */ 0);
+    scenario.fetchAs(C, A, /* offset= */ 1, /* lastEpoch= */ 0);
     scenario.proposals.clear();
     scenario.replica(C).brokerEpoch++;
-    scenario.elect(A, 0, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
 
-    scenario.fetchAs(C, A, 0, -1);
+    scenario.fetchAs(C, A, /* offset= */ 0, /* lastEpoch= */ -1);
     append(9);
-    scenario.fetchAs(B, A, 10, 0);
+    scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
 
     assertEquals(10, a.highWatermark());
   }
@@ -144,9 +147,9 @@ class IsrScenariosTest {
   void s22_a_shrink_counts_when_the_controller_has_accepted_it() {
     leadAlone(0, A, B, C);
     append(10);
-    scenario.fetchAs(B, A, 10, 0);
+    scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
     scenario.pass(ReplicaSettings.DEFAULT.lagTimeMaxMs() / 2 + 1);
-    scenario.fetchAs(B, A, 10, 0);
+    scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
     scenario.pass(ReplicaSettings.DEFAULT.lagTimeMaxMs() / 2 + 1);
     Proposal shrink = scenario.proposals.poll();
     assertEquals(List.of(A, B), shrink.isr());
@@ -162,8 +165,8 @@ class IsrScenariosTest {
     scenario.minInsync(3);
     leadAlone(0, A, B);
     append(4);
-    scenario.fetchAs(B, A, 4, 0);
-    scenario.fetchAs(C, A, 4, 0);
+    scenario.fetchAs(B, A, /* offset= */ 4, /* lastEpoch= */ 0);
+    scenario.fetchAs(C, A, /* offset= */ 4, /* lastEpoch= */ 0);
     Proposal expand = scenario.proposals.poll();
     assertEquals(0, a.highWatermark());
 
@@ -188,12 +191,12 @@ class IsrScenariosTest {
   void s24_an_answer_behind_newer_metadata_is_ignored() {
     leadAlone(0, A, B);
     append(1);
-    scenario.fetchAs(B, A, 1, 0);
-    scenario.fetchAs(C, A, 1, 0);
+    scenario.fetchAs(B, A, /* offset= */ 1, /* lastEpoch= */ 0);
+    scenario.fetchAs(C, A, /* offset= */ 1, /* lastEpoch= */ 0);
     Proposal expand = scenario.proposals.poll();
     scenario.replica(B).eligible = false;
     scenario.replica(C).eligible = false;
-    scenario.decide(A, 0, A);
+    scenario.decide(A, /* leaderEpoch= */ 0, A);
     scenario.tell(A);
 
     scenario.input(
@@ -214,19 +217,19 @@ class IsrScenariosTest {
   void s25_a_proposal_with_a_lost_response_stays_pending_until_the_metadata_resolves_it() {
     leadAlone(0, A, B);
     append(1);
-    scenario.fetchAs(B, A, 1, 0);
-    scenario.fetchAs(C, A, 1, 0);
+    scenario.fetchAs(B, A, /* offset= */ 1, /* lastEpoch= */ 0);
+    scenario.fetchAs(C, A, /* offset= */ 1, /* lastEpoch= */ 0);
     scenario.proposals.poll();
-    scenario.decide(A, 0, A, B, C);
+    scenario.decide(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.pass(ReplicaSettings.DEFAULT.requestTimeoutMs() + 1);
     Proposal retry = scenario.proposals.poll();
     scenario.accept(retry);
     append(1);
 
-    scenario.fetchAs(B, A, 2, 0);
+    scenario.fetchAs(B, A, /* offset= */ 2, /* lastEpoch= */ 0);
     assertEquals(1, a.highWatermark());
     scenario.tell(A);
-    scenario.fetchAs(C, A, 2, 0);
+    scenario.fetchAs(C, A, /* offset= */ 2, /* lastEpoch= */ 0);
 
     assertEquals(2, a.highWatermark());
     assertTrue(scenario.proposals.isEmpty());
@@ -235,8 +238,8 @@ class IsrScenariosTest {
   @Test
   void s26_a_proposal_is_retried_after_a_not_controller_error() {
     leadAlone(0, A, B);
-    scenario.fetchAs(B, A, 0, -1);
-    scenario.fetchAs(C, A, 0, -1);
+    scenario.fetchAs(B, A, /* offset= */ 0, /* lastEpoch= */ -1);
+    scenario.fetchAs(C, A, /* offset= */ 0, /* lastEpoch= */ -1);
     scenario.answer(scenario.proposals.poll(), ErrorCode.NOT_CONTROLLER);
 
     scenario.pass(ReplicaSettings.DEFAULT.retryBackoffMs());
@@ -248,14 +251,14 @@ class IsrScenariosTest {
   void s28_an_expansion_that_cites_an_older_incarnation_is_taken_back() {
     leadAlone(0, A, B);
     append(4);
-    scenario.fetchAs(C, A, 4, 0);
+    scenario.fetchAs(C, A, /* offset= */ 4, /* lastEpoch= */ 0);
     Proposal expand = scenario.proposals.poll();
     scenario.replica(C).brokerEpoch++;
     append(2);
     long waiting = scenario.produce(A, Acks.ALL, "m");
     scenario.pump();
     scenario.tell(A);
-    scenario.fetchAs(B, A, 7, 0);
+    scenario.fetchAs(B, A, /* offset= */ 7, /* lastEpoch= */ 0);
     assertNull(scenario.answerTo(waiting));
 
     scenario.accept(expand);
@@ -271,11 +274,11 @@ class IsrScenariosTest {
   void s28_a_repeated_expansion_cites_the_incarnation_that_had_caught_up() {
     leadAlone(0, A, B);
     append(4);
-    scenario.fetchAs(C, A, 4, 0);
+    scenario.fetchAs(C, A, /* offset= */ 4, /* lastEpoch= */ 0);
     scenario.proposals.poll();
     scenario.replica(C).brokerEpoch++;
     scenario.tell(A);
-    scenario.fetchAs(C, A, 0, -1);
+    scenario.fetchAs(C, A, /* offset= */ 0, /* lastEpoch= */ -1);
 
     scenario.pass(ReplicaSettings.DEFAULT.requestTimeoutMs() + 1);
     scenario.accept(scenario.proposals.poll());
@@ -287,10 +290,10 @@ class IsrScenariosTest {
   void s29_the_high_watermark_does_not_wait_for_a_fenced_follower() {
     scenario.replica(C).eligible = false;
     leadAlone(0, A, B);
-    scenario.fetchAs(C, A, 0, -1);
+    scenario.fetchAs(C, A, /* offset= */ 0, /* lastEpoch= */ -1);
     append(3);
 
-    scenario.fetchAs(B, A, 3, 0);
+    scenario.fetchAs(B, A, /* offset= */ 3, /* lastEpoch= */ 0);
 
     assertEquals(3, a.highWatermark());
   }
@@ -310,7 +313,7 @@ class IsrScenariosTest {
   @Test
   void s36_an_idle_follower_at_the_end_stays_for_ever() {
     leadAlone(0, A, B);
-    scenario.fetchAs(B, A, 0, -1);
+    scenario.fetchAs(B, A, /* offset= */ 0, /* lastEpoch= */ -1);
 
     for (int hour = 0; hour < 24; hour++) {
       scenario.pass(3_600_000);
@@ -323,8 +326,8 @@ class IsrScenariosTest {
   void s37_a_clock_jump_evicts_only_lagging_followers() {
     leadAlone(0, A, B, C);
     append(1);
-    scenario.fetchAs(B, A, 1, 0);
-    scenario.fetchAs(C, A, 0, -1);
+    scenario.fetchAs(B, A, /* offset= */ 1, /* lastEpoch= */ 0);
+    scenario.fetchAs(C, A, /* offset= */ 0, /* lastEpoch= */ -1);
 
     scenario.pass(60_000);
 

@@ -22,7 +22,15 @@ import org.junit.jupiter.api.Test;
 /** The leader of an internal topic does not wait for fetches. */
 class PushTest {
   private final ReplicaScenario cluster =
-      new ReplicaScenario(1, 2).ruledBy(new ReplicaTopicConfig(2, 1 << 20, -1, -1, -1, true));
+      new ReplicaScenario(1, 2)
+          .ruledBy(
+              new ReplicaTopicConfig(
+                  /* minInsyncReplicas= */ 2,
+                  /* maxBatchBytes= */ 1 << 20,
+                  /* retentionBytes= */ -1,
+                  /* retentionMs= */ -1,
+                  /* timestampAfterMaxMs= */ -1,
+                  /* internal= */ true));
 
   @BeforeEach
   void commitFirstRecord() {

@@ -24,8 +24,8 @@ class FetchRetryPacerTest {
   @Test
   void the_long_pause_of_one_follower_delays_no_other_follower() {
     ReplicaScenario scenario = new ReplicaScenario(LEADER, FOLLOWER);
-    scenario.elect(LEADER, 0, LEADER, FOLLOWER);
-    scenario.decide(LEADER, 1, LEADER, FOLLOWER);
+    scenario.elect(LEADER, /* leaderEpoch= */ 0, LEADER, FOLLOWER);
+    scenario.decide(LEADER, /* leaderEpoch= */ 1, LEADER, FOLLOWER);
     scenario.tell(FOLLOWER);
     for (int i = 0; i < 5; i++) {
       scenario.pass(1_000);

@@ -12,7 +12,7 @@ import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.replica.ScenarioReplica;
 import io.tidemark.internal.replication.ReplicaScenario;
-import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.replication.ReplicaSettingsBuilder;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -26,8 +26,7 @@ class ReplicationThrottleTest {
 
   /** An answer holds one batch. */
   private final ReplicaScenario scenario =
-      new ReplicaScenario(
-          new ReplicaSettings(1, 500, 1, 30_000, 2_000, 50, 16 << 20, 30_000), A, B, C);
+      new ReplicaScenario(new ReplicaSettingsBuilder().oneBatchPerFetch().build(), A, B, C);
 
   private final ScenarioReplica a = scenario.replica(A);
   private final ScenarioReplica b = scenario.replica(B);
@@ -35,11 +34,11 @@ class ReplicationThrottleTest {
   /** Ten batches; B and C have nothing. */
   private void lead(Integer... isr) {
     for (int i = 0; i < 10; i++) {
-      a.with(0, "x".repeat(RECORD));
+      a.inEpoch(0).withBatch("x".repeat(RECORD));
     }
     a.withHighWatermark(10);
     scenario.holdController();
-    scenario.elect(A, 1, isr);
+    scenario.elect(A, /* leaderEpoch= */ 1, isr);
     scenario.persisted(A);
   }
 
@@ -111,7 +110,7 @@ class ReplicationThrottleTest {
 
     assertTrue(hasRecords(fetch(B, 0, 0)));
     assertTrue(hasRecords(fetch(B, 5, 0)));
-    assertTrue(hasRecords(scenario.read(A, 0, 0)));
+    assertTrue(hasRecords(scenario.read(A, /* offset= */ 0, /* maxWaitMs= */ 0)));
   }
 
   @Test
@@ -119,7 +118,7 @@ class ReplicationThrottleTest {
     b.throttle = ReplicationThrottle.at(RECORD / 4, 2);
     catchUpUntilThrottled();
 
-    long reader = scenario.read(B, 0, 0);
+    long reader = scenario.read(B, /* offset= */ 0, /* maxWaitMs= */ 0);
     assertEquals(ErrorCode.NONE, scenario.fetchedBy(reader).error());
     assertThat(b.core.nextDeadline(scenario.now()))
         .isGreaterThan(scenario.now() + 3_000 * ReplicaScenario.MS);
@@ -135,7 +134,7 @@ class ReplicationThrottleTest {
     b.throttle = ReplicationThrottle.at(1, 2);
     catchUpUntilThrottled();
 
-    scenario.elect(A, 1, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.pass(0);
 
     assertEquals(B, scenario.network.peek().from());
@@ -147,7 +146,7 @@ class ReplicationThrottleTest {
     a.throttle = ReplicationThrottle.at(1, 2);
     b.throttle = ReplicationThrottle.at(1, 2);
     for (int i = 0; i < 10; i++) {
-      b.with(0, "x".repeat(RECORD));
+      b.inEpoch(0).withBatch("x".repeat(RECORD));
     }
     lead(A);
     scenario.crash(C);
@@ -186,7 +185,7 @@ class ReplicationThrottleTest {
   @Test
   void an_in_sync_follower_fetches_without_delay() {
     b.throttle = ReplicationThrottle.at(1, 2);
-    scenario.elect(A, 0, A, B);
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "x".repeat(RECORD));
     scenario.settle();
