@@ -100,8 +100,8 @@ class CommitterTest {
 
     handle.ended().complete(Done.getInstance());
 
-    assertThat(get(commit.handle((done, failure) -> failure.toString())))
-        .contains("has already ended");
+    String error = get(commit.handle((done, failure) -> failure.toString()));
+    assertThat(error).contains("has already ended");
   }
 
   @Test

@@ -3,9 +3,9 @@ package io.tidemark.migration;
 import static io.tidemark.entities.SharedNode.assertSays;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.persistence.journal.Tagged;
 import io.tidemark.entities.Notebook;
@@ -153,7 +153,8 @@ class ReferenceJournalsTest {
                       }
                     })
                 .finish());
-    assertTrue(left.get() <= 0 && failure instanceof RuntimeException, failure::toString);
+    assertThat(left.get()).as(failure::toString).isNotPositive();
+    assertThat(failure).isInstanceOf(RuntimeException.class);
     kit.restart(1);
     kit.awaitReady(1);
   }

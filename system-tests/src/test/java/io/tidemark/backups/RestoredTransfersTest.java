@@ -4,8 +4,8 @@ import static io.tidemark.internal.cli.local.BlockingRequests.await;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.summingLong;
 import static java.util.stream.Collectors.toMap;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.BackupAdmin;
 import io.tidemark.client.RestoreOptions;
@@ -142,12 +142,13 @@ class RestoredTransfersTest {
         assertEquals(0, accounts.balances().stream().mapToLong(it -> it).sum(), which);
         assertEquals(Bank.Accounts.after(accounts.last()), accounts, which);
         long ahead = accounts.last() - committed;
-        assertTrue(ahead == 0 || ahead == 1, which + " is not one instant: " + ahead);
+        assertThat(ahead).as(which + " is not one instant").isNotNegative().isLessThanOrEqualTo(1);
         for (Taken earlier : taken) {
-          assertTrue(
-              earlier.backup().id() > moment.id()
-                  || committed >= earlier.acknowledged().get(teller),
-              which + " lacks transfers of " + earlier);
+          if (earlier.backup().id() <= moment.id()) {
+            assertThat(committed)
+                .as(which + " lacks transfers of " + earlier)
+                .isGreaterThanOrEqualTo(earlier.acknowledged().get(teller));
+          }
         }
       }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.multijvm;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
@@ -110,8 +111,12 @@ final class ForkedJvms {
             () -> {
               boolean ended = exitCode == ConductedCluster.ENDED_BY_CONDUCTOR;
               String last = lastLines(jvm, exitCode, output);
-              assertTrue(ended || exitCode == 0, last);
-              assertTrue(ended || outcomes.size() == testsOf(spec), last);
+              if (!ended) {
+                assertThat(exitCode).as(last).isZero();
+              }
+              if (!ended) {
+                assertThat((long) outcomes.size()).as(last).isEqualTo(testsOf(spec));
+              }
             }));
   }
 

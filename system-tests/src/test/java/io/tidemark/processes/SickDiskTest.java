@@ -2,7 +2,6 @@ package io.tidemark.processes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
@@ -164,7 +163,9 @@ class SickDiskTest {
         writers.stream().filter(which).mapToLong(it -> it.longestNanos.get()).max().orElse(0)
             / 1_000_000;
     System.out.printf("longest wait, %s: %s ms%n", who, ms);
-    assertTrue(!Boolean.getBoolean(MEASURE) || ms <= boundMs, who + ": " + ms + " ms");
+    if (Boolean.getBoolean(MEASURE)) {
+      assertThat(ms).as("%s, in ms", who).isLessThanOrEqualTo(boundMs);
+    }
   }
 
   private void strike(Fault fault, boolean controller) throws Exception {

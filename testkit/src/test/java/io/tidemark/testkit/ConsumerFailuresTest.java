@@ -1,6 +1,7 @@
 package io.tidemark.testkit;
 
 import static io.tidemark.testkit.NumberedRecords.await;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -134,7 +135,7 @@ class ConsumerFailuresTest {
     assertEquals(
         List.of(6_000, 9_800), letters.stream().map(it -> it.value().remaining()).toList());
     assertEquals(List.of(5, 0), letters.stream().map(it -> it.headers().size()).toList());
-    assertTrue(letters.stream().allMatch(it -> it.timestamp() > LONG_AGO));
+    assertThat(letters).allMatch(it -> it.timestamp() > LONG_AGO);
   }
 
   private ConsumerSettings<String, Integer> latest() {

@@ -158,12 +158,12 @@ class TransactionsExamplesTest {
         () -> producerSettings.withTransactionalId("x".repeat(250)));
     Producer<String, String> producer =
         Producer.create(producerSettings.withTransactionalId("wrong"));
-    assertThat(
-            await(
-                producer
-                    .send(new ProducerRecord<>("t", "k", "v"))
-                    .handle((no, failure) -> failure.getMessage())))
-        .contains("only within transact");
+    String error =
+        await(
+            producer
+                .send(new ProducerRecord<>("t", "k", "v"))
+                .handle((no, failure) -> failure.getMessage()));
+    assertThat(error).contains("only within transact");
     await(producer.close());
     assertThat(reasonOf(producer.transact(tx -> {})).getMessage()).contains("closed");
   }

@@ -182,7 +182,9 @@ class BitFlipTest {
           if (killed && ahead || name.endsWith(".idx")) {
             assertEquals(Outcome.RIGHT, outcome, context);
           }
-          assertTrue(!marks || outcome != Outcome.CUT, context);
+          if (marks) {
+            assertThat(outcome).as(context).isNotEqualTo(Outcome.CUT);
+          }
         }
         if (name.startsWith(DATA + "/ahead")) {
           found.remove(OS);

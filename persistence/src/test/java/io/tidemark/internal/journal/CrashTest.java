@@ -193,6 +193,8 @@ class CrashTest {
               writer.event(SEED, sequenceNr), StandardCharsets.UTF_8.decode(payload).toString());
           return true;
         });
-    assertTrue(next[0] == highest + 1 || highest <= covered, writer + " ends at " + next[0]);
+    if (highest > covered) {
+      assertThat(next[0]).as("end of %s", writer).isEqualTo(highest + 1);
+    }
   }
 }

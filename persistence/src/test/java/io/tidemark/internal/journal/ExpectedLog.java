@@ -92,8 +92,11 @@ final class ExpectedLog {
     assertThat(lastGone)
         .as(log + lastGone + " is gone, deleted up to " + deleting)
         .isLessThanOrEqualTo(deleting);
-    assertTrue(
-        read.isEmpty() || sequenceNr(read.get(0)) > deleted, log + "deleted entries are back");
+    if (!read.isEmpty()) {
+      assertThat(sequenceNr(read.get(0)))
+          .as(log + "deleted entries are back")
+          .isGreaterThan(deleted);
+    }
     written.subList((int) highest, written.size()).clear();
     writeEnds.tailSet(highest + 1).clear();
     acknowledged = highest;

@@ -3,7 +3,6 @@ package io.tidemark.internal.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
@@ -97,7 +96,7 @@ class FullDiskTest {
     counter(kit).tell(new Counter.Add("x".repeat(6_000), probe.ref()));
     long found = probe.receiveMessage();
     // The write that failed may have been complete on the disk.
-    assertTrue(found == acknowledged + 1 || found == acknowledged + 2, found + " events");
+    assertThat(found).isBetween(acknowledged + 1, acknowledged + 2);
   }
 
   private static ActorRef<Counter.Command> counter(ActorTestKit kit) {

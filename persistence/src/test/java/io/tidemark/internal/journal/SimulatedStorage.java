@@ -174,7 +174,9 @@ final class SimulatedStorage {
   }
 
   private void checkIdentity() {
-    assertTrue(directoryId == null || directoryId.equals(directory.directoryId()), context);
+    if (directoryId != null) {
+      assertThat(directory.directoryId()).as(context).isEqualTo(directoryId);
+    }
     directoryId = directory.directoryId();
     if (powerLost && wasOpen) {
       assertNotEquals(StorageDirectory.StartCondition.CLEAN_SHUTDOWN, directory.start(), context);

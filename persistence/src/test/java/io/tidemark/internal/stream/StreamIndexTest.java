@@ -1,9 +1,9 @@
 package io.tidemark.internal.stream;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -65,7 +65,9 @@ class StreamIndexTest {
     int streams = Integer.getInteger("tidemark.index.streams", 50_000);
     for (int i = 1; i <= streams; i++) {
       index.put(key(i), new StreamHead(1, i));
-      assertTrue(i < 100 || index.bytes() <= (512L << 20) * i / 10_000_000);
+      if (i >= 100) {
+        assertThat(index.bytes()).isLessThanOrEqualTo((512L << 20) * i / 10_000_000);
+      }
     }
   }
 

@@ -133,7 +133,9 @@ class ControllerInvariantsTest {
             leaders
                 .computeIfAbsent(partition, id -> new HashMap<>())
                 .putIfAbsent(state.leaderEpoch(), state.leader());
-        assertTrue(other == null || other == state.leader(), "two leaders in one epoch");
+        if (other != null) {
+          assertThat(state.leader()).as("two leaders in one epoch").isEqualTo(other);
+        }
       }
       logs.get(partition).check(state);
       if (random.nextBoolean()) {

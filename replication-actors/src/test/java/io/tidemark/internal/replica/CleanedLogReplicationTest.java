@@ -95,8 +95,7 @@ class CleanedLogReplicationTest {
     scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.pump();
     partition.compact(A);
-    assertTrue(
-        partition.batches(A).stream().noneMatch(it -> it.isControl() && it.baseOffset() < 4));
+    assertThat(partition.batches(A)).noneMatch(it -> it.isControl() && it.baseOffset() < 4);
 
     scenario.heal(B);
     catchUp();

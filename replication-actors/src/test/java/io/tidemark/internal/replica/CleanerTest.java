@@ -251,7 +251,10 @@ class CleanerTest {
       partition.compact(1);
 
       assertEquals(15, partition.records(1).split(" ").length);
-      assertTrue(seen.size() == 1 || events > 3 && seen.contains(partition.records(1)));
+      if (seen.size() != 1) {
+        assertThat(events).isGreaterThan(3);
+        assertThat(seen).contains(partition.records(1));
+      }
     }
   }
 

@@ -3,7 +3,6 @@ package io.tidemark.internal.replica;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
@@ -201,8 +200,11 @@ public final class CompactedPartition {
     long next = log.startOffset();
     for (RecordBatch batch : batches) {
       batch.validate();
-      assertTrue(
-          batch.baseOffset() == next || next == log.startOffset() && batch.baseOffset() < next);
+      if (next == log.startOffset()) {
+        assertThat(batch.baseOffset()).isLessThanOrEqualTo(next);
+      } else {
+        assertThat(batch.baseOffset()).isEqualTo(next);
+      }
       next = batch.nextOffset();
     }
     assertEquals(log.endOffset(), next);

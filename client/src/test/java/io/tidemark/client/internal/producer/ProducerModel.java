@@ -319,7 +319,9 @@ public final class ProducerModel {
     Sent sent = unsettled.remove(token);
     assertThat(sent).as(() -> token + " is settled twice, or was never sent").isNotNull();
     boolean anywhere = sent.partition() < 0 || (!written && partition < 0);
-    assertTrue(anywhere || sent.partition() == partition, () -> token + " went to " + partition);
+    if (!anywhere) {
+      assertThat(sent.partition()).as("partition of %s", token).isEqualTo(partition);
+    }
     memory.release(sent.bytes());
   }
 

@@ -408,7 +408,9 @@ class FailoverCoreTest {
     change(20_000 * MS, broker(3, 3, true, true));
     for (long second = 21; second <= 33; second++) {
       pass(second * 1_000 * MS, OTHER, CUT);
-      assertTrue(second > 30 || !isDowned(CUT));
+      if (isDowned(CUT)) {
+        assertThat(second).isGreaterThan(30);
+      }
     }
     assertTrue(isDowned(CUT));
   }

@@ -3,8 +3,8 @@ package io.tidemark.internal.kafka.group;
 import static io.tidemark.internal.kafka.ThreeBrokers.name;
 import static io.tidemark.internal.kafka.ThreeBrokers.take;
 import static io.tidemark.internal.kafka.ThreeBrokers.until;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.kafka.ThreeBrokers;
 import java.lang.reflect.Field;
@@ -289,6 +289,8 @@ class GroupCommitsAsInKafkaTest {
       }
     }
     // Kafka rejects all of these commits, which the promise allows.
-    assertTrue(ThreeBrokers.isKafka() || acknowledged.stream().anyMatch(it -> it >= 0));
+    if (!ThreeBrokers.isKafka()) {
+      assertThat(acknowledged).anyMatch(it -> it >= 0);
+    }
   }
 }

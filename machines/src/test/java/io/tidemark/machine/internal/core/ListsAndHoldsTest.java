@@ -119,7 +119,7 @@ class ListsAndHoldsTest {
 
     start(PLAIN);
     assertThat(page().reason()).contains("no such list");
-    assertTrue(partition.compact().stream().allMatch(it -> ListRecord.of(it) == null));
+    assertThat(partition.compact()).allMatch(it -> ListRecord.of(it) == null);
   }
 
   @Test

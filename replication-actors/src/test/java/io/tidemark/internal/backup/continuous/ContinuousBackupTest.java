@@ -212,6 +212,6 @@ class ContinuousBackupTest {
 
     cluster.clockAheadMs = 0;
     run(15_000, cluster);
-    assertTrue(cluster.backups().stream().allMatch(it -> it.timeMs() <= cluster.nowMs));
+    assertThat(cluster.backups()).allMatch(it -> it.timeMs() <= cluster.nowMs);
   }
 }

@@ -182,7 +182,7 @@ class ProducerCoreTest {
 
     List<SendBatch> again = producer.sent();
     assertEquals(List.of(1, 2), sequences(again));
-    assertTrue(again.stream().allMatch(batch -> batch.leaderId() == 2));
+    assertThat(again).allMatch(batch -> batch.leaderId() == 2);
   }
 
   @Test
@@ -440,7 +440,7 @@ class ProducerCoreTest {
 
     List<SendBatch> sent = longTimeout.sent();
     assertFalse(sent.isEmpty());
-    assertTrue(sent.stream().allMatch(batch -> batchOf(batch).sizeInBytes() <= 1_000));
+    assertThat(sent).allMatch(batch -> batchOf(batch).sizeInBytes() <= 1_000);
   }
 
   @Test

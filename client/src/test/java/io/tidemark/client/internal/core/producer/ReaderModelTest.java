@@ -44,8 +44,12 @@ class ReaderModelTest {
   @Test
   void the_last_record_read_at_each_offset_matches_the_log() {
     run(FIRST_SEED);
-    assertTrue(RUNS < 100 || truncations > RUNS / 10, truncations + " truncations");
-    assertTrue(RUNS < 100 || outOfRange > RUNS / 10, outOfRange + " times out of range");
+    if (RUNS >= 100) {
+      assertThat(truncations).isGreaterThan(RUNS / 10);
+    }
+    if (RUNS >= 100) {
+      assertThat(outOfRange).isGreaterThan(RUNS / 10);
+    }
   }
 
   @Test
@@ -221,7 +225,9 @@ class ReaderModelTest {
           read();
         } else if (effect instanceof ReaderEffect.OutOfRange) {
           outOfRange++;
-          assertTrue(isAnyLost || position < start, position + " is in the log, from " + start);
+          if (!isAnyLost) {
+            assertThat(position).as("a position that is out of range").isLessThan(start);
+          }
           perform(reader.find(Position.EARLIEST, -1, now));
         } else if (effect instanceof ReaderEffect.Truncated truncated) {
           truncations++;

@@ -165,7 +165,7 @@ class CallsTest {
 
     leaders.pass(60_000);
 
-    assertTrue(mails == 6 || mails == 7, mails + " attempts");
+    assertThat(mails).isBetween(6, 7);
     assertEquals(records, orders.log.size());
     assertEquals(new ExternalCallsStatus(1, 60_000), orders.status().calls());
     assertThat(orders.status().oldestParked().reason()).contains("a bug");
