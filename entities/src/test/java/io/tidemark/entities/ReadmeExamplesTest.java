@@ -1,7 +1,6 @@
 package io.tidemark.entities;
 
 import static io.tidemark.entities.SharedNode.result;
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
