@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 final class InitialGroupOffsets {
   private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
-  private static final Duration BACK_OFF = Duration.ofSeconds(1);
+  private static final Duration BACKOFF = Duration.ofSeconds(1);
   private static final int PARALLELISM = 16;
 
   private final ConsumerSettings<?, ?> settings;
@@ -63,7 +63,7 @@ final class InitialGroupOffsets {
                   "consumer group '{}' is waiting: {}; it keeps trying",
                   settings.groupId(),
                   failure.getMessage());
-              return Patterns.after(BACK_OFF, client.system(), () -> of(topic, id, isStopped));
+              return Patterns.after(BACKOFF, client.system(), () -> of(topic, id, isStopped));
             });
   }
 

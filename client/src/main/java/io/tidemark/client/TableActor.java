@@ -94,7 +94,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
         .onMessage(CatchUp.class, it -> perform(core.catchUp(it.call())))
         .onMessage(Tick.class, tick -> perform(core.secondPassed()))
         .onMessage(Described.class, this::onDescribed)
-        .onMessage(LookupFailed.class, this::onLookUpFailed)
+        .onMessage(LookupFailed.class, this::onLookupFailed)
         .onMessage(Close.class, close -> Behaviors.stopped())
         .onSignal(PostStop.class, this::onPostStop)
         .build();
@@ -105,7 +105,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     return perform(core.described(found.topicId(), found.partitions().size()));
   }
 
-  private Behavior<Command> onLookUpFailed(LookupFailed failed) {
+  private Behavior<Command> onLookupFailed(LookupFailed failed) {
     core.lookUpFailed();
     if (isDenied(failed.failure())) {
       return fail(failed.failure());

@@ -300,7 +300,7 @@ public final class DataChannels implements Extension, ActorMessageSender {
     public void remind(NodeRoute route) {
       system
           .scheduler()
-          .scheduleOnce(Duration.ofNanos(NodeRoute.LOOK_UP_NANOS), route::timePassed, background);
+          .scheduleOnce(Duration.ofNanos(NodeRoute.LOOKUP_NANOS), route::timePassed, background);
     }
   }
 

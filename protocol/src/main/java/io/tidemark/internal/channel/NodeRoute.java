@@ -21,7 +21,7 @@ import java.util.function.Predicate;
  */
 final class NodeRoute {
   /** The minimum time between two lookups. */
-  static final long LOOK_UP_NANOS = 200_000_000;
+  static final long LOOKUP_NANOS = 200_000_000;
 
   /**
    * How long the result of a lookup is used. It expires because a restart changes the actor ref.
@@ -48,7 +48,7 @@ final class NodeRoute {
     /** An open connection goes to {@link NodeRoute#connected}. */
     void connect(int port);
 
-    /** Calls {@link NodeRoute#timePassed} once, after {@link NodeRoute#LOOK_UP_NANOS}. */
+    /** Calls {@link NodeRoute#timePassed} once, after {@link NodeRoute#LOOKUP_NANOS}. */
     void remind(NodeRoute route);
   }
 
@@ -69,15 +69,15 @@ final class NodeRoute {
   private ActorRef<ReplicaMessage> replicas;
 
   private long locatedAt;
-  private long lookUpAt;
+  private long lookupAt;
   private long connectAt;
   private boolean awaitsConnection;
   private boolean timerScheduled;
 
   NodeRoute(Network network) {
     this.network = network;
-    this.lookUpAt = network.now();
-    this.connectAt = lookUpAt;
+    this.lookupAt = network.now();
+    this.connectAt = lookupAt;
   }
 
   /** Like any message, the request can be lost. */
@@ -119,8 +119,8 @@ final class NodeRoute {
   }
 
   private synchronized void lookUp(long now) {
-    if (now - lookUpAt >= 0) {
-      lookUpAt = now + LOOK_UP_NANOS;
+    if (now - lookupAt >= 0) {
+      lookupAt = now + LOOKUP_NANOS;
       network.lookUp(this);
     }
   }

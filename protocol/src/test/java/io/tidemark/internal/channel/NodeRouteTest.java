@@ -52,7 +52,7 @@ class NodeRouteTest implements NodeRoute.Network {
 
   private void pass(long nanos) {
     for (long until = now + nanos; now < until; ) {
-      now += NodeRoute.LOOK_UP_NANOS;
+      now += NodeRoute.LOOKUP_NANOS;
       if (reminds) {
         reminds = false;
         route.timePassed();
@@ -98,7 +98,7 @@ class NodeRouteTest implements NodeRoute.Network {
     pass(60 * SECOND);
     route.connected(byConnection::add);
 
-    assertEquals(NodeRoute.HOLD_NANOS / NodeRoute.LOOK_UP_NANOS, lookUps);
+    assertEquals(NodeRoute.HOLD_NANOS / NodeRoute.LOOKUP_NANOS, lookUps);
     assertEquals(List.of(), byConnection);
   }
 

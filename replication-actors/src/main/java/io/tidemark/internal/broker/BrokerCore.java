@@ -415,10 +415,10 @@ public class BrokerCore {
   private void repairProgressed(
       BrokerInput.RepairProgressed step, long now, List<BrokerEffect> out) {
     PartitionId partition = step.partition();
-    if (repairs.mended(step, image, now, out)) {
+    if (repairs.onProgress(step, image, now, out)) {
       logFailures.changed();
       if (repairs.stopsReplica(partition)) {
-        logFailures.failed(partition, -1, "its log is damaged and is being mended", now);
+        logFailures.failed(partition, -1, "its log is damaged and is being repaired", now);
       } else if (!repairs.isDamaged(partition) && logFailures.failureOf(partition) != null) {
         logFailures.startNow(partition);
         views.forget(partition);

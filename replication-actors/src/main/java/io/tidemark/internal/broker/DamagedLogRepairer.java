@@ -33,13 +33,13 @@ final class DamagedLogRepairer {
   static final long AGAIN_NANOS = 1_000_000_000;
 
   /** Bounds memory and disk space when a disk damages many logs. */
-  static final int MAX_MENDING = 4;
+  static final int MAX_RUNNING_REPAIRS = 4;
 
   /** Keeps other messages between the brokers from waiting long behind an answer. */
   private static final int ANSWER_BYTES = 512 << 10;
 
   private static final String REPLACED =
-      "cannot be mended, because %s. The broker replaces it as soon as another replica is in sync";
+      "cannot be repaired, because %s. The broker replaces it as soon as another replica is in sync";
 
   private static final class Repair {
     private final LogRepairAttempts attempts;
@@ -184,7 +184,7 @@ final class DamagedLogRepairer {
           repair.begun = true;
           beginning.add(entry.getKey());
         }
-      } else if (!repair.begun && runningRepairs < MAX_MENDING && hasReplica(state, self)) {
+      } else if (!repair.begun && runningRepairs < MAX_RUNNING_REPAIRS && hasReplica(state, self)) {
         repair.attempts.startIfDue(now, out);
         runningRepairs += repair.attempts.isRunning() ? 1 : 0;
       }
@@ -225,25 +225,25 @@ final class DamagedLogRepairer {
   }
 
   /** Returns whether an attempt has ended. */
-  boolean mended(
+  boolean onProgress(
       BrokerInput.RepairProgressed step, MetadataImage image, long now, List<BrokerEffect> out) {
     PartitionId partition = step.partition();
     Repair repair = damaged.get(partition);
-    if (repair == null || !repair.attempts.mended(step.progress(), image, now, out)) {
+    if (repair == null || !repair.attempts.onProgress(step.progress(), image, now, out)) {
       return false;
     }
     String result;
     if (step.progress() instanceof RepairProgress.NeedsStop) {
       repair.stopped = true;
       repair.tolerated = false;
-      result = "has lost compacted records. Its replica stops until the broker has mended it";
+      result = "has lost compacted records. Its replica stops until the broker has repaired it";
     } else if (step.progress() instanceof RepairProgress.Impossible impossible) {
       repair.replaceable = true;
       repair.tolerated = false;
       result = REPLACED.formatted(impossible.reason());
     } else if (step.progress() instanceof RepairProgress.Failed failed) {
       repair.tolerated = !repair.stopped && !repair.replaceable;
-      result = "cannot be mended now: %s. The broker tries again".formatted(failed.reason());
+      result = "cannot be repaired now: %s. The broker tries again".formatted(failed.reason());
     } else if (repair.attempts.hasSkipped()) {
       // A log that cannot be recovered may need records that were never committed, or are deleted.
       repair.replaceable =

@@ -264,7 +264,7 @@ class BrokerCoreTest {
     assertEquals(List.of(), effects.stream().filter(it -> !(isRequest(it))).toList());
   }
 
-  private void cannotBeMended() {
+  private void cannotBeRepaired() {
     give(new BrokerInput.TimePassed());
     give(
         new BrokerInput.RepairProgressed(
@@ -308,7 +308,7 @@ class BrokerCoreTest {
     assertEquals(
         List.of(new ReportReplicas(SELF, 0, List.of(BAD), List.of(), List.of())),
         asked(ReportReplicas.class));
-    cannotBeMended();
+    cannotBeRepaired();
     passTo(1_050);
     assertEquals(
         new ReportReplicas(SELF, 0, List.of(), List.of(BAD), List.of()),
@@ -318,7 +318,7 @@ class BrokerCoreTest {
             BAD,
             new PartitionState(
                 both, List.of(4), List.of(), 4, 3, 3, false, List.of(), List.of(), List.of(SELF))));
-    cannotBeMended();
+    cannotBeRepaired();
     give(new BrokerInput.TimePassed());
     give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
     give(new BrokerInput.LogQuarantined(BAD));
@@ -349,7 +349,7 @@ class BrokerCoreTest {
     apply(led(BAD, 3, List.of()));
 
     give(new ReplicaNotice.ReplicaFailed(BAD, 3, "a bit flipped", true));
-    cannotBeMended();
+    cannotBeRepaired();
     give(new BrokerInput.MetadataChanged(MetadataChange.to(older)));
     passTo(10_000);
     assertTrue(effects.stream().noneMatch(BrokerEffect.QuarantineLog.class::isInstance));

@@ -65,15 +65,15 @@ class DamagedLogRepairerTest {
     out.clear();
     repairs.step(image, now, out);
     assertEquals(List.of(GO_ON), out);
-    mended(now, progress);
+    reportProgress(now, progress);
   }
 
-  private void mended(long now, RepairProgress progress) {
+  private void reportProgress(long now, RepairProgress progress) {
     out.clear();
-    repairs.mended(new BrokerInput.RepairProgressed(ID, progress), image, now, out);
+    repairs.onProgress(new BrokerInput.RepairProgressed(ID, progress), image, now, out);
   }
 
-  private void cannotBeMended() {
+  private void cannotBeRepaired() {
     repairs.found(ID);
     attempt(0, new RepairProgress.Impossible("its records are unknown"));
     out.clear();
@@ -100,13 +100,13 @@ class DamagedLogRepairerTest {
     answer(OTHER, NONE);
     answer(SELF, NONE);
     assertEquals(List.of(GO_ON), out);
-    mended(0, new RepairProgress.Finished());
+    reportProgress(0, new RepairProgress.Finished());
   }
 
   @Test
   void the_only_log_is_replaced_while_it_is_read_from_a_backup() {
     state(PartitionState.NO_LEADER, List.of(), List.of(), List.of(SELF));
-    cannotBeMended();
+    cannotBeRepaired();
     assertEquals(List.of(), repairs.step(image, 0, out));
 
     image = image.apply(image.nextOffset(), new MetadataRecord.TopicRestored(ID.topicId(), true));
@@ -130,7 +130,7 @@ class DamagedLogRepairerTest {
     answer(OTHER, batch(5, 3));
     assertEquals(List.of(), out);
 
-    mended(0, new RepairProgress.Finished());
+    reportProgress(0, new RepairProgress.Finished());
     assertFalse(repairs.isDamaged(ID));
   }
 
@@ -155,7 +155,7 @@ class DamagedLogRepairerTest {
     attempt(0, new RepairProgress.NeedsRecords(RANGE));
     answer(OTHER, batch(5, 3));
 
-    mended(0, new RepairProgress.Rejected());
+    reportProgress(0, new RepairProgress.Rejected());
 
     assertAsked(SELF);
   }
@@ -167,7 +167,7 @@ class DamagedLogRepairerTest {
     repairs.step(image, LogRepairAttempts.ANSWER_NANOS, out);
     answer(OTHER, batch(5, 3));
 
-    mended(LogRepairAttempts.ANSWER_NANOS, new RepairProgress.Rejected());
+    reportProgress(LogRepairAttempts.ANSWER_NANOS, new RepairProgress.Rejected());
 
     assertAsked(SELF);
   }
@@ -183,7 +183,7 @@ class DamagedLogRepairerTest {
     assertEquals(List.of(new BrokerEffect.RepairLog(ID, ReplacementBatches.NONE, true)), out);
     assertTrue(repairs.holdsBack(ID));
 
-    mended(LogRepairAttempts.FIRST_PAUSE_NANOS, new RepairProgress.Failed("the disk is full"));
+    reportProgress(LogRepairAttempts.FIRST_PAUSE_NANOS, new RepairProgress.Failed("the disk is full"));
     assertFalse(repairs.holdsBack(ID));
   }
 
@@ -214,7 +214,7 @@ class DamagedLogRepairerTest {
         repairs.fetched(
             new BrokerInput.RangeFetched(ID, broker, RANGE.from(), NONE, false), image, now, out);
       }
-      mended(now, new RepairProgress.Finished());
+      reportProgress(now, new RepairProgress.Finished());
     }
     out.clear();
     return now;
@@ -263,7 +263,7 @@ class DamagedLogRepairerTest {
     repairs.fetched(
         new BrokerInput.RangeFetched(ID, OTHER, RANGE.from(), NONE, true), image, 0, out);
     answer(SELF, NONE);
-    mended(0, new RepairProgress.Finished());
+    reportProgress(0, new RepairProgress.Finished());
 
     assertEquals(List.of(ID), repairs.step(image, 0, out));
   }
@@ -274,7 +274,7 @@ class DamagedLogRepairerTest {
     attempt(0, new RepairProgress.NeedsRecords(RANGE));
     repairs.step(image, LogRepairAttempts.ANSWER_NANOS, out);
     answer(SELF, NONE);
-    mended(0, new RepairProgress.Finished());
+    reportProgress(0, new RepairProgress.Finished());
     attempt(
         LogRepairAttempts.LAST_PAUSE_NANOS, new RepairProgress.Failed("No space left on device"));
 
@@ -307,7 +307,7 @@ class DamagedLogRepairerTest {
 
   @Test
   void a_damaged_log_is_kept_while_the_partition_may_still_need_it() {
-    cannotBeMended();
+    cannotBeRepaired();
 
     state(SELF, List.of(SELF, OTHER), List.of(), List.of());
     repairs.step(image, 0, out);
@@ -324,7 +324,7 @@ class DamagedLogRepairerTest {
 
   @Test
   void a_replica_stays_offline_until_its_damaged_log_is_quarantined() {
-    cannotBeMended();
+    cannotBeRepaired();
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
 
     assertEquals(List.of(ID), repairs.step(image, 0, out));
@@ -350,7 +350,7 @@ class DamagedLogRepairerTest {
 
   @Test
   void the_old_log_is_deleted_when_the_replica_is_in_sync_again() {
-    cannotBeMended();
+    cannotBeRepaired();
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
     repairs.step(image, 0, out);
     repairs.isQuarantined(ID);

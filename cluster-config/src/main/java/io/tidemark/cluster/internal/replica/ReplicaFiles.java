@@ -77,7 +77,7 @@ public final class ReplicaFiles implements LogFileOperations {
   }
 
   @Override
-  public CompletionStage<RepairProgress> mend(
+  public CompletionStage<RepairProgress> repair(
       PartitionId partition, ReplacementBatches batches, boolean isStopped) {
     CompletionStage<RepairProgress> step =
         afterStep(partition)

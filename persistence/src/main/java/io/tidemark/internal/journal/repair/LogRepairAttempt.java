@@ -266,7 +266,7 @@ final class LogRepairAttempt implements AutoCloseable {
     repaired.force();
     log.replace(repaired);
     LOG.debug(
-        "Mended the segment of [{}] that ends at event {}", log.persistenceId, repaired.last());
+        "Repaired the segment of [{}] that ends at event {}", log.persistenceId, repaired.last());
     endCopy();
     return new RepairProgress.Advanced();
   }

@@ -88,7 +88,7 @@ public final class ReplicaLogRepairer {
     try {
       progress = attempt(persistenceId).step(batches, isStopped);
     } catch (IOException | RuntimeException e) {
-      LOG.debug("A step in mending [{}] failed", persistenceId, e);
+      LOG.debug("A step in repairing [{}] failed", persistenceId, e);
       progress = new RepairProgress.Failed(e.toString());
     }
     if (progress.endsAttempt()) {

@@ -75,9 +75,9 @@ final class LogFileEffectExecutor {
 
   void perform(BrokerEffect.LogFileEffect effect) {
     PartitionId partition = effect.partition();
-    if (effect instanceof BrokerEffect.RepairLog mend) {
+    if (effect instanceof BrokerEffect.RepairLog repair) {
       context.pipeToSelf(
-          mend(mend),
+          repair(repair),
           (progress, failure) ->
               new Ended(
                   effect,
@@ -108,13 +108,13 @@ final class LogFileEffectExecutor {
     }
   }
 
-  private CompletionStage<RepairProgress> mend(BrokerEffect.RepairLog mend) {
-    ActorRef<ReplicaMessage> replica = running.find(mend.partition());
-    if (mend.stopsReplica() && replica != null) {
+  private CompletionStage<RepairProgress> repair(BrokerEffect.RepairLog repair) {
+    ActorRef<ReplicaMessage> replica = running.find(repair.partition());
+    if (repair.stopsReplica() && replica != null) {
       replica.tell(new PartitionReplica.Stop());
       return CompletableFuture.completedFuture(new RepairProgress.NeedsStop());
     }
-    return disk.mend(mend.partition(), mend.supplied(), mend.stopsReplica());
+    return disk.repair(repair.partition(), repair.supplied(), repair.stopsReplica());
   }
 
   private void supply(BrokerEffect.SupplyRange supply) {

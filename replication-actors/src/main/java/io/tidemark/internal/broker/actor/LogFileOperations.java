@@ -16,7 +16,7 @@ import java.util.function.BiConsumer;
  */
 public interface LogFileOperations {
   /** See {@code BrokerEffect.RepairLog}. Never fails. */
-  CompletionStage<RepairProgress> mend(
+  CompletionStage<RepairProgress> repair(
       PartitionId partition, ReplacementBatches batches, boolean isStopped);
 
   /** Reads the first intact batches of a range, also from a quarantined log; may find none. */

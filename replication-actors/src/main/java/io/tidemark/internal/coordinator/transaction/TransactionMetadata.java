@@ -141,7 +141,7 @@ final class TransactionMetadata {
     return new TransactionResponse.Failed(
         ErrorCode.PRODUCER_FENCED,
         isLast(producer)
-            ? "the transaction of '%s' has already ended, perhaps by its time-out of %s ms, or because its node was fenced"
+            ? "the transaction of '%s' has already ended, perhaps by its timeout of %s ms, or because its node was fenced"
                 .formatted(id, owner.timeoutMs())
             : "%s took over the transactional id '%s' at %s; give each running producer an id of its own"
                 .formatted(owner.name(), id, Instant.ofEpochMilli(owner.sinceMs())));

@@ -207,7 +207,7 @@ final class TransactionRules {
     return state.isDecided(false)
         ? failed(
             ErrorCode.TRANSACTION_ABORTABLE,
-            "the transaction of '%s' was open for longer than its time-out of %s ms, or its node was fenced",
+            "the transaction of '%s' was open for longer than its timeout of %s ms, or its node was fenced",
             transaction.id,
             transaction.owner.timeoutMs())
         : transaction.fenced(end.producer());

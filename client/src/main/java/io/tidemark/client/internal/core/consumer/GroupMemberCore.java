@@ -43,8 +43,8 @@ import java.util.Set;
 public final class GroupMemberCore {
   private static final long NANOS_PER_MS = 1_000_000;
   private static final long LONGEST_ANSWER_NANOS = 2_000 * NANOS_PER_MS;
-  private static final long BACK_OFF_NANOS = 100 * NANOS_PER_MS;
-  private static final long LOOK_UP_NANOS = 200 * NANOS_PER_MS;
+  private static final long BACKOFF_NANOS = 100 * NANOS_PER_MS;
+  private static final long LOOKUP_NANOS = 200 * NANOS_PER_MS;
 
   /** Outlasts the failover from a coordinator whose disk hangs, which takes up to 6 s. */
   private static final long LEAVE_TIMEOUT_NANOS = 8_000 * NANOS_PER_MS;
@@ -67,7 +67,7 @@ public final class GroupMemberCore {
   private final PendingCommits commits = new PendingCommits();
   private int coordinator = -1;
   private int coordinatorEpoch = -1;
-  private long lookUpAt;
+  private long lookupAt;
   private int generation = Heartbeat.JOIN;
   private long version;
   private final RequestIdGenerator ids = new RequestIdGenerator(1);
@@ -238,7 +238,7 @@ public final class GroupMemberCore {
       committing.end(committing.dueAt());
       commitAnswered(response, now, out);
     } else if (leaveRequest.awaits(requestId) && response.error().isRetriable()) {
-      leaveRequest.retryAt(now + BACK_OFF_NANOS);
+      leaveRequest.retryAt(now + BACKOFF_NANOS);
     } else if (leaveRequest.awaits(requestId)) {
       left(out);
     }
@@ -298,10 +298,10 @@ public final class GroupMemberCore {
 
   private void retry(ErrorCode error, long now, List<GroupMemberEffect> out) {
     if (!heartbeat.isOpen()) {
-      heartbeat.retryAt(now + BACK_OFF_NANOS);
+      heartbeat.retryAt(now + BACKOFF_NANOS);
     }
     if (!committing.isOpen()) {
-      committing.retryAt(now + BACK_OFF_NANOS);
+      committing.retryAt(now + BACKOFF_NANOS);
     }
     if (error == ErrorCode.NOT_COORDINATOR) {
       lookUp(now, out);
@@ -344,7 +344,7 @@ public final class GroupMemberCore {
     }
     requeueCommit(out);
     if (response.error() == ErrorCode.ILLEGAL_GENERATION) {
-      committing.retryAt(now + BACK_OFF_NANOS);
+      committing.retryAt(now + BACKOFF_NANOS);
       if (!heartbeat.isOpen()) {
         heartbeat.retryAt(now);
       }
@@ -387,7 +387,7 @@ public final class GroupMemberCore {
   private void watchCoordinator(long now, List<GroupMemberEffect> out) {
     boolean waits = !left && (heartbeat.isOpen() || committing.isOpen() || leaveRequest.isOpen());
     waitsSince = waits ? Math.min(waitsSince, now) : Long.MAX_VALUE;
-    if (waits && now - waitsSince >= LOOK_UP_NANOS) {
+    if (waits && now - waitsSince >= LOOKUP_NANOS) {
       lookUp(now, out);
     }
   }
@@ -451,8 +451,8 @@ public final class GroupMemberCore {
   }
 
   private void lookUp(long now, List<GroupMemberEffect> out) {
-    if (now >= lookUpAt) {
-      lookUpAt = now + LOOK_UP_NANOS;
+    if (now >= lookupAt) {
+      lookupAt = now + LOOKUP_NANOS;
       out.add(new FindCoordinator());
     }
   }

@@ -34,12 +34,12 @@ import java.util.UUID;
  * group has committed (KIP-320). A deposed leader may still respond, but its log may end too early.
  */
 public class ReaderCore {
-  private static final long LOOK_UP_NANOS = 200_000_000;
+  private static final long LOOKUP_NANOS = 200_000_000;
 
   /** A reader looks for a new leader only after this time without an answer, or after an error. */
   private static final long LATE_NANOS = 100_000_000;
 
-  private static final long BACK_OFF_NANOS = 50_000_000;
+  private static final long BACKOFF_NANOS = 50_000_000;
   private static final int MAX_WAIT_MS = 500;
   private static final long ANSWER_NANOS = 2_000_000_000;
 
@@ -89,7 +89,7 @@ public class ReaderCore {
 
   private final RetryState request = new RetryState(new RequestIdGenerator(1));
   private int askedBroker;
-  private long lookUpAt;
+  private long lookupAt;
   private long pendingSince;
 
   /** Counts across calls that were given up; −1 after a result. */
@@ -265,8 +265,8 @@ public class ReaderCore {
   }
 
   private void lookUp(long now, List<ReaderEffect> out) {
-    if (now >= lookUpAt) {
-      lookUpAt = now + LOOK_UP_NANOS;
+    if (now >= lookupAt) {
+      lookupAt = now + LOOKUP_NANOS;
       out.add(new ReaderEffect.AskTopic(request.isOpen() && !request.isDue(now)));
     }
   }
@@ -422,7 +422,7 @@ public class ReaderCore {
 
   private void retry(ErrorCode error, long now, List<ReaderEffect> out) {
     lastError = error;
-    request.retryAt(now + BACK_OFF_NANOS);
+    request.retryAt(now + BACKOFF_NANOS);
     lookUp(now, out);
   }
 

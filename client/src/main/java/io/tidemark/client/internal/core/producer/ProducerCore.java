@@ -32,7 +32,7 @@ import java.util.function.IntPredicate;
  */
 public final class ProducerCore {
   /** Interval of topic lookups while a request is unanswered. */
-  private static final long LOOK_UP_NANOS = 200_000_000;
+  private static final long LOOKUP_NANOS = 200_000_000;
 
   private static final long ID_ANSWER_NANOS = 1_000_000_000;
   private static final long MIN_AGE_MS = 5_000;
@@ -70,7 +70,7 @@ public final class ProducerCore {
   private int partitionCount;
 
   private long nextRequestId;
-  private long lookUpAt;
+  private long lookupAt;
   private final RetryState idRequest = new RetryState(new RequestIdGenerator(1));
   private long lingersUntil = Long.MAX_VALUE;
 
@@ -292,7 +292,7 @@ public final class ProducerCore {
           notFound(),
           out);
     }
-    if (waits && now >= lookUpAt) {
+    if (waits && now >= lookupAt) {
       lookUp(now, out);
     }
     sendAllDueBatches(now, out);
@@ -350,8 +350,8 @@ public final class ProducerCore {
   }
 
   private void lookUp(long now, List<ProducerEffect> out) {
-    if (now >= lookUpAt || lookUpAt - now > LOOK_UP_NANOS) {
-      lookUpAt = now + LOOK_UP_NANOS;
+    if (now >= lookupAt || lookupAt - now > LOOKUP_NANOS) {
+      lookupAt = now + LOOKUP_NANOS;
       out.add(new AskTopic());
     }
   }

@@ -38,7 +38,7 @@ import java.util.UUID;
  * resolved before the next transaction begins.
  */
 public final class TransactionCore {
-  private static final long LOOK_UP_NANOS = 200_000_000;
+  private static final long LOOKUP_NANOS = 200_000_000;
 
   /** The call that waits for its result. */
   private enum Call {
@@ -69,7 +69,7 @@ public final class TransactionCore {
 
   private final RetryState current = new RetryState(new RequestIdGenerator(1));
   private int attempts;
-  private long lookUpAt;
+  private long lookupAt;
   private String lastFailure = "";
 
   public TransactionCore(InitProducer init, ProducerCoreSettings settings) {
@@ -208,8 +208,8 @@ public final class TransactionCore {
   private void send(long now) {
     Request<?> request = requests.peek();
     CoordinatorCache.Leader leader = leaders.of(request);
-    if ((leader == null || attempts > 0) && now >= lookUpAt) {
-      lookUpAt = now + LOOK_UP_NANOS;
+    if ((leader == null || attempts > 0) && now >= lookupAt) {
+      lookupAt = now + LOOKUP_NANOS;
       out.add(new AskTopic(CoordinatorCache.topicOf(request)));
     }
     if (leader == null || !current.isDue(now)) {
