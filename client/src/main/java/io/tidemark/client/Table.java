@@ -31,8 +31,9 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>The table fails if it is not authorized to read the topic, if the topic does not exist within
  * 30 seconds of the start, or if a record cannot be deserialized. With another {@link
- * ConsumerSettings#withBadRecords} policy, it logs such a record and deletes the key instead. After
- * a failure or {@link #stop}, reads fail with an {@link IllegalStateException}, whose cause is the
+ * ConsumerSettings#withBadRecords} policy, it logs such a record and continues: a record with an
+ * unreadable key is ignored, while an unreadable value removes its key from the table. After a
+ * failure or {@link #stop}, reads fail with an {@link IllegalStateException}, whose cause is the
  * failure, if any.
  *
  * @param <K> the type of the keys, which must implement {@code equals} and {@code hashCode} and

@@ -27,7 +27,14 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Authorizes, counts and times each request to a broker, wherever it comes from. Thread-safe. */
+/**
+ * Authorizes, counts and times the requests that a broker receives for its partition replicas, its
+ * coordinators and the controller. Local and remote callers share this class, so that the same
+ * access rules and metrics apply to both.
+ *
+ * <p>Some traffic between nodes bypasses the gate, such as the controller quorum's messages and the
+ * range fetches that repair a damaged log. This class is thread-safe.
+ */
 public final class RequestGate {
   private static final class Count {
     private final LatencyRecorder times = new LatencyRecorder();

@@ -137,7 +137,8 @@ final class LogRepairAttempts {
   }
 
   /** Returns whether the attempt has ended. */
-  boolean onProgress(RepairProgress progress, MetadataImage image, long now, List<BrokerEffect> out) {
+  boolean onProgress(
+      RepairProgress progress, MetadataImage image, long now, List<BrokerEffect> out) {
     if (phase != Phase.AT_DISK) {
       return false;
     }

@@ -183,7 +183,8 @@ class DamagedLogRepairerTest {
     assertEquals(List.of(new BrokerEffect.RepairLog(ID, ReplacementBatches.NONE, true)), out);
     assertTrue(repairs.holdsBack(ID));
 
-    reportProgress(LogRepairAttempts.FIRST_PAUSE_NANOS, new RepairProgress.Failed("the disk is full"));
+    reportProgress(
+        LogRepairAttempts.FIRST_PAUSE_NANOS, new RepairProgress.Failed("the disk is full"));
     assertFalse(repairs.holdsBack(ID));
   }
 

@@ -20,8 +20,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Searches this node's segment files for intact record batches that a replica needs to repair its
- * log.
+ * Searches this node's segment files for intact record batches that a replica on another node needs
+ * to repair its damaged log.
  *
  * <p>The local copy may be damaged too, in a different place. This class therefore reads the files
  * directly and skips unreadable entries, which also works for a log whose actor cannot recover, or

@@ -16,9 +16,13 @@ import java.util.Arrays;
 import java.util.Map;
 
 /**
- * Encodes the records of the internal logs: a version byte, then CBOR. When reading, no field may
- * be missing or null, except an {@link OptionalField}. Unknown fields of a later release are
- * skipped. Records that are written as arrays get new fields at the end.
+ * Serializes Java records as a version byte followed by CBOR, a binary equivalent of JSON. It is
+ * used for the entries of the metadata, consumer group and transaction logs, and for some network
+ * messages, such as requests to the transaction coordinator.
+ *
+ * <p>Decoding fails if a field is missing or null, unless it is an {@link OptionalField}. Unknown
+ * fields are skipped, so that a node can read what a newer release has written. Some types are
+ * encoded as arrays without field names, so a new field must be added after their existing fields.
  */
 public final class CborCodec<T> {
   private static final byte VERSION = 1;

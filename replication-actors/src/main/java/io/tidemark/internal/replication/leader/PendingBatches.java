@@ -9,9 +9,10 @@ import java.util.List;
 
 /**
  * Collects the record batches that reach a leader while its disk is busy, and combines them into
- * one log write of up to 1 MiB (group commit). Offsets and the leader epoch are stamped on a copy,
- * because a sender in the same process may still use its buffer. The copy is skipped for a batch
- * that came from the network and is written alone.
+ * one log write of up to 1 MiB (group commit). A batch that exceeds this size is written alone.
+ * Offsets and the leader epoch are stamped on a copy, because a sender in the same process may
+ * still use its buffer. The copy is skipped for a batch that came from the network and is written
+ * alone.
  */
 public final class PendingBatches {
   /**
