@@ -82,7 +82,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
       // It can be loaded when its records are committed.
       return null;
     }
-    tip = tip == null ? store.find(id) : tip;
+    tip = tip == null ? parts.findCommitted(id) : tip;
     if (tip == null) {
       store.load(id, null);
     }

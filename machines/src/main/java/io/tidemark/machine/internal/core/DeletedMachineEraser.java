@@ -71,6 +71,15 @@ record DeletedMachineEraser<S>(
     writer.appendDeletion(parts.store.empty.of(id));
   }
 
+  /** Such a machine appears new, but still has records. */
+  private void eraseIfDeletedByFormerRelease(MachineState<S> empty) {
+    long lastOffset = parts.store.lastOffset(empty.id());
+    if (lastOffset >= 0 && writer.find(empty.id()) == null) {
+      parts.store.empty.noteFormerDeletion(log, lastOffset);
+      writer.appendDeletion(empty);
+    }
+  }
+
   /**
    * Runs the timer, and ends or replaces it. The machine may be in use again, or this code may
    * compute more from its events. Then a snapshot replaces them.
@@ -85,6 +94,7 @@ record DeletedMachineEraser<S>(
     }
     String id = tip.id();
     if (tip.offset() < 0) {
+      eraseIfDeletedByFormerRelease(tip);
       timers.accept(fired.cancellation());
     } else if (parts.store.examine(tip, this::mayDelete)) {
       parts.lists.append(parts.lists.changes(tip, parts.store.empty.of(id)));

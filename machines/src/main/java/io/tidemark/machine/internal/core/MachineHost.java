@@ -224,7 +224,7 @@ public final class MachineHost<S> implements ReplicatedState {
         answer.accept(steps == null ? null : steps.due.list(call));
         return;
       }
-      MachineState<S> tip = store.find(call.id());
+      MachineState<S> tip = parts.findCommitted(call.id());
       if (tip == null) {
         if (!store.load(call.id(), () -> host.runQuery(answer, it -> query(bytes, it)))) {
           answer.accept(null);

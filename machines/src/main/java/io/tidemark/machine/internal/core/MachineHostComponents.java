@@ -9,6 +9,7 @@ import io.tidemark.machine.internal.core.messaging.MessageChannel;
 import io.tidemark.machine.internal.core.messaging.ParkedMessages;
 import io.tidemark.machine.internal.core.messaging.PendingMessages;
 import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineState;
 import io.tidemark.machine.internal.core.model.MonotonicClusterTime;
 import io.tidemark.machine.internal.core.state.FullestMachineTracker;
 import io.tidemark.machine.internal.core.state.LeadershipHandoff;
@@ -63,5 +64,25 @@ public final class MachineHostComponents<S> {
         new ParkedMessages(timers, stopwatch, host.memory(MemoryCategory.TIMERS), salt);
     this.sender =
         new MessageChannel.Sender(logic.name(), host, outgoing, host.memory(MemoryCategory.WRITES));
+  }
+
+  /**
+   * Returns the committed state that handlers see, or null if the machine must be loaded first.
+   *
+   * <p>A machine that was deleted during a rollback keeps its records until {@link
+   * DeletedMachineEraser} removes them. Those records yield the former empty state, but the machine
+   * must already count as new, because a request can arrive before the eraser's timer fires.
+   */
+  MachineState<S> findCommitted(String id) {
+    MachineState<S> tip = store.find(id);
+    boolean isDeleted =
+        tip != null
+            && tip.state() != null
+            && timers.size() > 0
+            && tip.otherVersion() < logic.settings().version()
+            && store.empty.isFromFormerRelease(tip)
+            && timers.has(id, DeletedMachineEraser.TIMER)
+            && store.empty.wasEmptyForWriter(tip);
+    return isDeleted ? store.empty.of(id) : tip;
   }
 }

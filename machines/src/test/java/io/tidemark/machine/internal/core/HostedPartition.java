@@ -148,6 +148,15 @@ public final class HostedPartition<S> {
     return MachineReply.decode(reply);
   }
 
+  Object query(String id, Object query) {
+    Queue<ByteBuffer> replies = new ArrayDeque<>();
+    host.query(new MachineCall(id, "", logic.encodeCall(query)).encode(), replies::add);
+    while (replies.isEmpty()) {
+      reads.remove().run();
+    }
+    return logic.decodeReply(query, MachineReply.decode(replies.remove()).value());
+  }
+
   public void commit() {
     for (long until = end; applied < until; ) {
       Record record = log.get(applied++);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Query;
 import io.tidemark.machine.SchemaChange;
 import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.machine.internal.core.model.MachineSettings;
@@ -15,6 +16,8 @@ import org.junit.jupiter.api.Test;
 
 class LateDeletionTest {
   record Add(long n) implements Command<Long, Long> {}
+
+  record Get() implements Query<Long, Long> {}
 
   record Put(String text) implements Command<String, Integer> {}
 
@@ -26,6 +29,7 @@ class LateDeletionTest {
   private static MachineType<Add, Long> counter(long empty, long bonus) {
     return MachineType.<Add, Long>of("counter", empty)
         .onCommand(Add.class, (sum, add, effect) -> effect.persist(add).thenReply(it -> it))
+        .onQuery(Get.class, (sum, get) -> sum)
         .onEvent(Add.class, (sum, add) -> sum + add.n() + bonus);
   }
 
@@ -107,6 +111,45 @@ class LateDeletionTest {
     partition.settleAfter(Duration.ofDays(1));
 
     assertOnlyStateIsLeft(7, 0);
+  }
+
+  private static MachineType<Add, Long> startingAtSeven() {
+    return counter(7, 0).withSchemaChange(SchemaChange.toVersion(2).changeEmptyState(0L));
+  }
+
+  @Test
+  void a_machine_that_is_deleted_during_a_rollback_gets_the_new_empty_state() {
+    deploy(startingAtSeven(), 1);
+    deploy(counter(0, 0), -8);
+
+    partition.lead(startingAtSeven());
+    assertEquals(7L, partition.query("m", new Get()), "before the deletion's timer fires");
+    partition.settle();
+    assertOnlyStateIsLeft(7, 0);
+
+    deploy(counter(0, 0));
+    assertEquals(0L, partition.query("m", new Get()), "after a second rollback");
+  }
+
+  @Test
+  void a_command_that_precedes_the_timer_of_a_deletion_starts_from_the_new_empty_state() {
+    deploy(startingAtSeven(), 1);
+    deploy(counter(0, 0), -8);
+
+    partition.lead(startingAtSeven());
+    partition.run("m", new Add(2));
+    partition.commit();
+    deploy(startingAtSeven());
+
+    assertOnlyStateIsLeft(9, 1);
+  }
+
+  @Test
+  void the_former_empty_state_is_an_ordinary_state_for_the_new_release() {
+    deploy(counter(0, 0), 1);
+    deploy(startingAtSeven(), 6, -7);
+
+    assertOnlyStateIsLeft(0, 1);
   }
 
   private static MachineType<Put, String> text(String empty) {

@@ -118,6 +118,36 @@ public final class EmptyStateHistory<S> {
             () -> MachineState.of(id, -1, 0, logic.restore(then.getValue().payload())));
   }
 
+  /** Whether the machine's last record is from a release with a declared former empty state. */
+  public boolean isFromFormerRelease(MachineState<S> tip) {
+    Map.Entry<Long, Stored> then = byOffset.floorEntry(tip.offset());
+    return then != null && !then.getValue().isOwn() && then.getValue().problem() == null;
+  }
+
+  /** Whether the machine has the empty state of the release that wrote its last record. */
+  public boolean wasEmptyForWriter(MachineState<S> tip) {
+    Payload former = byOffset.floorEntry(tip.offset()).getValue().payload();
+    return MachineFailure.succeeds(() -> logic.matches(tip.state(), former) ? tip : null);
+  }
+
+  /**
+   * Like {@link #noteDeletion}, for a machine that a former release deleted at this offset. It
+   * records that release's empty state, so that the release still works after another rollback.
+   */
+  public void noteFormerDeletion(ReplicatedStateLog log, long offset) {
+    if (!hasNotedDeletion && knowsDeleted()) {
+      appendDeleted(log, byOffset.floorKey(offset));
+    }
+  }
+
+  private static void appendDeleted(ReplicatedStateLog log, long emptyStateOffset) {
+    log.append(
+        DELETED.duplicate(),
+        new FieldWriter().number(emptyStateOffset).toBuffer(),
+        List.of(),
+        null);
+  }
+
   /** Whether this code may serve a machine without records, which may be a deleted one. */
   boolean knowsDeleted() {
     return ofDeleted == null || ofDeleted.problem() == null;
@@ -154,7 +184,7 @@ public final class EmptyStateHistory<S> {
   public void noteDeletion(ReplicatedStateLog log) {
     if (!hasNotedDeletion) {
       hasNotedDeletion = true;
-      log.append(DELETED.duplicate(), new FieldWriter().number(own).toBuffer(), List.of(), null);
+      appendDeleted(log, own);
     }
   }
 }

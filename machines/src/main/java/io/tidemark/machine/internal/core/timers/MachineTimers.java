@@ -102,6 +102,10 @@ public final class MachineTimers {
         });
   }
 
+  public boolean has(String id, String key) {
+    return find(TimerRecord.keyOf(id, key)) != null;
+  }
+
   /** Some may be of another machine, whose ID has the same hash. */
   public void forEachOf(String id, Consumer<TimerIndexEntry> visitor) {
     index.forEachIn(
