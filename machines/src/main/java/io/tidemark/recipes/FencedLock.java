@@ -54,6 +54,9 @@ public final class FencedLock {
    * its cause if the claim ends first, and with a {@link io.tidemark.machine.MachineException} if
    * the lock rejects the claim.
    *
+   * <p>While the lock is overloaded, as described in {@link Locks}, the stage of a new claim may
+   * fail with a {@link java.util.concurrent.RejectedExecutionException}.
+   *
    * <p>If this stage or a dependent stage is cancelled or times out before the lock is granted, the
    * claim ends. The exception is a timed {@code get} on this stage itself, after which you may wait
    * again. If you do not, a lock that is granted later is not renewed.

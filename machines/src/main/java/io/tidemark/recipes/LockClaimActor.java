@@ -20,6 +20,7 @@ import io.tidemark.recipes.internal.LockWaiters;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -91,7 +92,12 @@ final class LockClaimActor {
   private void answered(long token) {
     lock.isTaken = token == LockMachine.NO_TOKEN;
     claim.answered(token, lock.now());
-    if (claim.isTooSlow()) {
+    if (token == LockMachine.REJECTED) {
+      rejection =
+          new RejectedExecutionException(
+              "Lock '%s' is overloaded: claims arrive faster than it is handed over, and waiters have timed out. Try again later, or spread the work over more locks."
+                  .formatted(setup.machine().id()));
+    } else if (claim.isTooSlow()) {
       rejection =
           new TimeoutException(
               "%s was granted too late for its time to live of %s ms; choose a longer one"
@@ -185,7 +191,7 @@ final class LockClaimActor {
   private void release(long retryUntil, Backoff pauses) {
     setup
         .machine()
-        .ask(new LockMachine.Release(setup.acquire().claim()))
+        .ask(claim.release())
         .whenComplete(
             (wasQueued, failure) -> {
               if (failure == null) {

@@ -42,6 +42,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>Locks are granted in order of arrival and are not reentrant. Each lock accepts up to 1,000
  * claims at a time. The locks are stored in the topic {@code __machines.locks}.
  *
+ * <p>A lock is overloaded when claims keep arriving while five waiters in a row give up just as
+ * their turn comes. It then keeps its queue short by failing further claims with a {@link
+ * java.util.concurrent.RejectedExecutionException}, until it has rejected none for 10 seconds.
+ *
  * <p>A lock's name has 1 to 1,000 characters, and all methods throw an {@link
  * IllegalArgumentException} for other names. If a request to the cluster fails, stages fail with a
  * {@link io.tidemark.machine.MachineException}.

@@ -214,7 +214,7 @@ class LockSimulationTest {
         LockClaim own = claim;
         own.poll(now()).ifPresent(acquire -> call(acquire, token -> answered(own, (Long) token)));
         if (own.phase() == Phase.ENDED) {
-          call(new Release(id), released -> {});
+          call(own.release(), released -> {});
           claimAgain();
         }
       }

@@ -2,6 +2,7 @@ package io.tidemark.recipes.internal;
 
 import static io.tidemark.recipes.internal.LockMachine.NO_TOKEN;
 
+import io.tidemark.machine.Command;
 import io.tidemark.recipes.internal.LockMachine.Acquire;
 import java.util.Optional;
 
@@ -71,6 +72,10 @@ public class LockClaim {
     long timeToLive = first.timeToLiveMs() * 1_000_000;
     long until = start(sentAt, now) + timeToLive - timeToLive / MARGIN;
     sentAt = NEVER;
+    if (replied == LockMachine.REJECTED) {
+      end();
+      return;
+    }
     hasJoined |= first.waits() || replied != NO_TOKEN;
     expire(now);
     if (phase == Phase.ENDED) {
@@ -143,6 +148,13 @@ public class LockClaim {
   public void end() {
     phase = Phase.ENDED;
     heldUntil = 0;
+  }
+
+  /** Returns the command that removes this claim from the queue after the claim has ended. */
+  public Command<LockMachine.Queue, Boolean> release() {
+    return token == NO_TOKEN
+        ? new LockMachine.Withdraw(first.claim())
+        : new LockMachine.Release(first.claim());
   }
 
   private void expire(long now) {

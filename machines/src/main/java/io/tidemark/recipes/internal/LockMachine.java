@@ -21,7 +21,16 @@ import java.util.stream.Stream;
  */
 public final class LockMachine {
   public static final long NO_TOKEN = 0;
+
+  /** The reply to a new claim that {@link LockAdmission} keeps out of the queue. */
+  public static final long REJECTED = -1;
+
   static final int MAX_CLAIMS = 1_000;
+
+  /** An overload is over when no claim has been rejected for this long. */
+  private static final Duration RECOVERY = Duration.ofSeconds(10);
+
+  private static final String RECOVERY_TIMER = "recovery";
 
   /** After a forced release, the holder has at most this time to learn of it. */
   static final Duration GRACE = Duration.ofSeconds(10);
@@ -29,8 +38,9 @@ public final class LockMachine {
   /**
    * @param revoked whether the holder may no longer renew
    */
-  public record Queue(List<String> claims, long token, boolean revoked) implements CapacityLimited {
-    static final Queue FREE = new Queue(List.of(), NO_TOKEN, false);
+  public record Queue(List<String> claims, long token, boolean revoked, LockAdmission admission)
+      implements CapacityLimited {
+    static final Queue FREE = new Queue(List.of(), NO_TOKEN, false, LockAdmission.OPEN);
 
     @Override
     public CapacityLimit limit() {
@@ -52,11 +62,32 @@ public final class LockMachine {
 
     Queue with(List<String> others, long revision) {
       if (others.isEmpty()) {
-        return FREE;
+        return FREE.with(admission.afterIdle());
       }
       return others.get(0).equals(head().claim())
-          ? new Queue(others, token, revoked)
-          : new Queue(others, revision, false);
+          ? new Queue(others, token, revoked, admission)
+          : new Queue(others, revision, false, admission);
+    }
+
+    Queue with(LockAdmission changed) {
+      return new Queue(claims, token, revoked, changed);
+    }
+
+    Queue after(Joined joined) {
+      List<String> all = Stream.concat(claims.stream(), Stream.of(joined.claim())).toList();
+      return with(admission.afterJoin()).with(all, joined.revision());
+    }
+
+    Queue after(Left left) {
+      List<String> others = claims.stream().filter(it -> !it.equals(left.claim())).toList();
+      return with(admissionAfter(left)).with(others, left.revision());
+    }
+
+    LockAdmission admissionAfter(Left left) {
+      if (!head().claim().equals(left.claim())) {
+        return admission;
+      }
+      return left.gaveUp() ? admission.afterMissedTurn() : admission.afterUsedTurn();
     }
   }
 
@@ -73,6 +104,11 @@ public final class LockMachine {
 
   public record Release(String claim) implements Command<Queue, Boolean> {}
 
+  /** Like {@link Release}, for a claim whose caller never obtained the lock. */
+  public record Withdraw(String claim) implements Command<Queue, Boolean> {}
+
+  record EndOverload() implements Command<Queue, Boolean> {}
+
   /** Ends the renewals of the holder, and replies with it. */
   public record Revoke() implements Command<Queue, Head> {}
 
@@ -82,30 +118,32 @@ public final class LockMachine {
 
   record Joined(String claim, long revision) implements Event {}
 
-  record Left(String claim, long revision) implements Event {}
+  record Left(String claim, long revision, boolean gaveUp) implements Event {}
+
+  record OverloadEnded() implements Event {}
 
   record Revoked() implements Event {}
 
   public static final MachineType<Event, Queue> TYPE =
       MachineType.<Event, Queue>of("locks", Queue.FREE)
           .onCommand(Acquire.class, LockMachine::acquire)
-          .onCommand(Release.class, LockMachine::release)
+          .onCommand(
+              Release.class,
+              (queue, release, effect) -> leave(queue, release.claim(), false, effect))
+          .onCommand(
+              Withdraw.class,
+              (queue, withdraw, effect) -> leave(queue, withdraw.claim(), true, effect))
+          .onCommand(
+              EndOverload.class,
+              (queue, end, effect) -> effect.persist(new OverloadEnded()).thenReply(after -> true))
           .onCommand(Revoke.class, LockMachine::revoke)
           .onQuery(GetHead.class, (queue, get) -> queue.head())
           .onEvent(
-              Revoked.class, (queue, revoked) -> new Queue(queue.claims(), queue.token(), true))
-          .onEvent(
-              Joined.class,
-              (queue, joined) ->
-                  queue.with(
-                      Stream.concat(queue.claims().stream(), Stream.of(joined.claim())).toList(),
-                      joined.revision()))
-          .onEvent(
-              Left.class,
-              (queue, left) ->
-                  queue.with(
-                      queue.claims().stream().filter(it -> !it.equals(left.claim())).toList(),
-                      left.revision()));
+              Revoked.class,
+              (queue, revoked) -> new Queue(queue.claims(), queue.token(), true, queue.admission()))
+          .onEvent(OverloadEnded.class, (queue, ended) -> queue.with(LockAdmission.OPEN))
+          .onEvent(Joined.class, Queue::after)
+          .onEvent(Left.class, Queue::after);
 
   private LockMachine() {}
 
@@ -116,6 +154,9 @@ public final class LockMachine {
     boolean isRevoked = queue.revoked() && queue.head().claim().equals(claim);
     if (isRevoked || !renews && !queue.claims().isEmpty() && !acquire.waits()) {
       return effect.reply(NO_TOKEN);
+    }
+    if (!renews && queue.admission().rejects(queue.claims().size())) {
+      return restartRecovery(effect.none()).thenReply(after -> REJECTED);
     }
     if (!renews && queue.claims().size() == MAX_CLAIMS) {
       throw new IllegalStateException(
@@ -142,15 +183,19 @@ public final class LockMachine {
     return "revoked " + claim;
   }
 
-  private static Effect<Event, Queue, Boolean> release(
-      Queue queue, Release release, Effects<Event, Queue> effect) {
-    if (!queue.claims().contains(release.claim())) {
+  private static Effect<Event, Queue, Boolean> leave(
+      Queue queue, String claim, boolean gaveUp, Effects<Event, Queue> effect) {
+    if (!queue.claims().contains(claim)) {
       return effect.reply(false);
     }
-    return effect
-        .persist(new Left(release.claim(), effect.revision()))
-        .cancelTimer(release.claim())
-        .cancelTimer(graceOf(release.claim()))
-        .thenReply(after -> true);
+    Left left = new Left(claim, effect.revision(), gaveUp);
+    var removal = effect.persist(left).cancelTimer(claim).cancelTimer(graceOf(claim));
+    boolean overloadBegins =
+        !queue.admission().isOverloaded() && queue.admissionAfter(left).isOverloaded();
+    return (overloadBegins ? restartRecovery(removal) : removal).thenReply(after -> true);
+  }
+
+  private static Effect.Builder<Event, Queue> restartRecovery(Effect.Builder<Event, Queue> effect) {
+    return effect.startTimer(RECOVERY_TIMER, new EndOverload(), RECOVERY);
   }
 }

@@ -35,8 +35,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -54,9 +52,6 @@ public final class Bank {
   private final Locks locks;
   private final ClusterSharding sharding;
   private final EntityCalls calls;
-
-  /** A lock is fair. Behind a long queue, each caller would give up just before its turn. */
-  private final Semaphore waitingForLock = new Semaphore(2);
 
   private Bank(ActorSystem<?> system) {
     accounts = Machines.get(system).init(Account.TYPE);
@@ -122,15 +117,11 @@ public final class Bank {
   }
 
   private CompletionStage<Long> nextToken() {
-    if (!waitingForLock.tryAcquire()) {
-      return CompletableFuture.failedFuture(new RejectedExecutionException("the vault is busy"));
-    }
     FencedLock lock = locks.acquire("vault", Duration.ofSeconds(5));
     return lock.granted()
         .toCompletableFuture()
         .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-        .whenComplete((token, failure) -> lock.release())
-        .whenComplete((token, failure) -> waitingForLock.release());
+        .whenComplete((token, failure) -> lock.release());
   }
 
   private static void respond(HttpExchange request, Object reply, Throwable failure) {
