@@ -8,6 +8,10 @@ package io.tidemark.machine;
  * runs again if the leader fails before the commit. If it throws, the command fails with a {@link
  * MachineException} and the state remains unchanged.
  *
+ * <p>The handler can also run twice for one command without any failure, even in production. To
+ * detect handlers that modify a large state in place, Tidemark first runs a sample of the commands
+ * on a copy of the state, and discards the effect of that run. Only one effect is ever applied.
+ *
  * @param <E> the type of the events
  * @param <S> the type of the state
  * @param <C> the type of the command

@@ -29,6 +29,10 @@ import org.jspecify.annotations.Nullable;
  * <p>States must be immutable, and event handlers must be deterministic. A state machine whose
  * state equals the empty state takes up no space, so returning to that state deletes it.
  *
+ * <p>Handlers must have no side effects, because any handler can run more than once for the same
+ * command, query or event: after a failover, and when a safety check tries it on a copy of the
+ * state. A command's effect is still applied only once.
+ *
  * <p>A handler is registered for a concrete class, or for a sealed interface and thereby all its
  * implementations. Registering a second handler for a class, or a handler for an abstract type that
  * is not sealed, throws an {@link IllegalArgumentException}.

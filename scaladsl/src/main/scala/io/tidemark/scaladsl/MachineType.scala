@@ -22,7 +22,13 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
   def name: String = asJava.name
   def topic: String = asJava.topic
 
-  /** Adds the handler of a command. Its reply must fit the type in `Command[S, R]`. */
+  /**
+   * Adds the handler of a command. Its reply must fit the type in `Command[S, R]`.
+   *
+   * The handler must have no side effects, because it can run more than once for one command: after
+   * a failover, and when a safety check tries it on a copy of the state, even in production. Only
+   * one effect is ever applied. The same check also repeats event, result and query handlers.
+   */
   def onCommand[C]: OnCommand[C] = new OnCommand[C]
 
   /** Adds the handler for the results of a message or a call: `(state, request, result, effect) => ...`. */
