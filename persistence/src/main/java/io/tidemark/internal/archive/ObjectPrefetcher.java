@@ -63,7 +63,7 @@ public final class ObjectPrefetcher {
       batchBytes += name.bytes() - positionIn(name);
       requests.add(
           CompletableFuture.supplyAsync(
-              () -> folder.get(name, positionIn(name), Integer.MAX_VALUE), executor));
+              () -> ArchivedObject.download(folder, name, positionIn(name)), executor));
     }
     ObjectName name = names.get(opened++);
     int batches = name.bytes() - positionIn(name);

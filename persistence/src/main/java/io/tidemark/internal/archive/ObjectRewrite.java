@@ -58,10 +58,8 @@ public final class ObjectRewrite {
   public static void copy(ObjectName name, PartitionFolder from, PartitionFolder to) {
     if (!name.equals(name.whole())) {
       new ObjectRewrite(name.first()).add(ArchivedObject.open(from, name)).writeTo(to);
-    } else if (from.store().equals(to.store())) {
-      from.copyTo(name, to);
     } else {
-      to.put(name, List.of(from.get(name, 0, Integer.MAX_VALUE)));
+      from.copyTo(name, to);
     }
   }
 

@@ -178,6 +178,18 @@ public final class StreamIndex {
     return at;
   }
 
+  /** Checks a table from a checkpoint. Without a free slot, a lookup would never end. */
+  boolean isWellFormed() {
+    if (table.length % WORDS != 0 || slots() < LEAST_SLOTS || size >= slots()) {
+      return false;
+    }
+    int used = 0;
+    for (int at = 0; at < table.length; at += WORDS) {
+      used += isFree(at) ? 0 : 1;
+    }
+    return used == size;
+  }
+
   private void grow() {
     if (slots() == MAX_SLOTS) {
       throw new IllegalStateException("the index of a partition is full: " + size + " streams");

@@ -64,6 +64,10 @@ public record StreamIndexCheckpoint(StreamIndex index, byte[] rest) {
         || bytes != HEADER_BYTES + (long) words * Long.BYTES + restBytes + Integer.BYTES) {
       throw new IOException("its header does not fit its size of %s bytes".formatted(bytes));
     }
+    // The checksum comes last, so it cannot prevent these allocations.
+    if (bytes > Runtime.getRuntime().maxMemory() / 3) {
+      throw new IOException("its %s bytes exceed a third of the heap".formatted(bytes));
+    }
     byte[] rest = in.readNBytes(restBytes);
     long[] table = new long[words];
     ByteBuffer chunk = ByteBuffer.allocate(CHUNK_LONGS * Long.BYTES);
@@ -76,6 +80,10 @@ public record StreamIndexCheckpoint(StreamIndex index, byte[] rest) {
     if (in.readInt() != computed) {
       throw new IOException("its checksum does not match");
     }
-    return new StreamIndexCheckpoint(new StreamIndex(salt, table, size), rest);
+    StreamIndex index = new StreamIndex(salt, table, size);
+    if (!index.isWellFormed()) {
+      throw new IOException("its hash table does not match its header");
+    }
+    return new StreamIndexCheckpoint(index, rest);
   }
 }

@@ -84,4 +84,14 @@ class StreamIndexTest {
       assertThrows(IOException.class, () -> read(cut));
     }
   }
+
+  @Test
+  void a_checkpoint_whose_table_has_no_free_slot_is_rejected() throws IOException {
+    long[] full = new long[16 * StreamIndex.WORDS];
+    Arrays.fill(full, 1);
+    byte[] bytes =
+        bytesOf(new StreamIndexCheckpoint(new StreamIndex(index.salt(), full, 1), new byte[0]));
+
+    assertThrows(IOException.class, () -> read(bytes));
+  }
 }

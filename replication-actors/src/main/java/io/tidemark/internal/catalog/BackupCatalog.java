@@ -4,7 +4,11 @@ import io.tidemark.common.Backup;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.archive.store.ObjectStore;
 import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.archive.store.StoreLimits;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.version.UnsupportedFeatureLevelException;
+import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -28,8 +32,16 @@ public record BackupCatalog(ObjectStore store) {
   private static final String PARTIAL = "/partial/";
   private static final String ID = "(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})";
   private static final Pattern CLUSTER = Pattern.compile(ID + "/");
-  private static final Pattern MANIFEST = Pattern.compile(ID + "/\\w+/(\\d{18})-(\\d{1,18})");
+  private static final Pattern MANIFEST =
+      Pattern.compile(ID + "/\\w+/(\\d{18})-(0|[1-9]\\d{0,17})");
   private static final Pattern PARTITION = Pattern.compile(ID + "/" + ID + "-(\\d{1,9})/");
+
+  /** A larger manifest is only read after its size has been checked. */
+  private static final int USUAL_MANIFEST_BYTES = 1 << 20;
+
+  private static final String TOO_LARGE =
+      "it exceeds the %s bytes that this node's heap allows for a backup manifest"
+          .formatted(StoreLimits.MAX_METADATA_BYTES);
 
   /** The backups of all clusters, by time. */
   public List<Backup> list() {
@@ -94,8 +106,7 @@ public record BackupCatalog(ObjectStore store) {
   }
 
   private BackupManifest read(Backup backup, String kind) {
-    BackupManifest manifest =
-        BackupManifest.decode(store.get(nameOf(backup, kind), 0, Integer.MAX_VALUE));
+    BackupManifest manifest = decode(nameOf(backup, kind));
     if (manifest == null || !manifest.backup().equals(backup)) {
       throw ObjectStoreException.damaged(
           store.urlOf(nameOf(backup, kind)),
@@ -104,8 +115,39 @@ public record BackupCatalog(ObjectStore store) {
     return manifest;
   }
 
+  private BackupManifest decode(String name) {
+    ByteBuffer bytes = store.get(name, 0, USUAL_MANIFEST_BYTES);
+    if (bytes.remaining() == USUAL_MANIFEST_BYTES) {
+      if (store.get(name, StoreLimits.MAX_METADATA_BYTES, 1).hasRemaining()) {
+        throw ObjectStoreException.damaged(store.urlOf(name), TOO_LARGE);
+      }
+      bytes = store.get(name, 0, StoreLimits.MAX_METADATA_BYTES);
+    }
+    try {
+      return BackupManifest.decode(bytes);
+    } catch (NewerFormatException | UnsupportedFeatureLevelException e) {
+      throw e;
+    } catch (RuntimeException e) {
+      // Anybody can compute a checksum, so a manifest with a correct one may still be malformed.
+      throw ObjectStoreException.damaged(
+          store.urlOf(name), "it is malformed (%.300s)".formatted(e));
+    }
+  }
+
+  private void put(BackupManifest manifest, String kind) {
+    String name = nameOf(manifest.backup(), kind);
+    ByteBuffer bytes = manifest.encode();
+    if (bytes.remaining() > StoreLimits.MAX_METADATA_BYTES) {
+      throw new ObjectStoreException(
+          "cannot write %s: %s. Give the nodes a larger heap"
+              .formatted(store.urlOf(name), TOO_LARGE),
+          null);
+    }
+    store.put(name, List.of(bytes));
+  }
+
   public void write(BackupManifest manifest) {
-    store.put(nameOf(manifest.backup(), WHOLE), List.of(manifest.encode()));
+    put(manifest, WHOLE);
   }
 
   public void delete(Backup backup) {
@@ -113,7 +155,7 @@ public record BackupCatalog(ObjectStore store) {
   }
 
   public void writePartial(BackupManifest manifest) {
-    store.put(nameOf(manifest.backup(), PARTIAL), List.of(manifest.encode()));
+    put(manifest, PARTIAL);
   }
 
   public void deletePartial(Backup backup) {

@@ -1,12 +1,14 @@
 package io.tidemark.internal.catalog;
 
 import io.tidemark.common.Backup;
+import io.tidemark.common.Compression;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataSnapshotCodec;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
@@ -136,7 +138,13 @@ public record BackupManifest(
               .formatted(version, VERSION));
     }
     Backup backup = new Backup(uuid(in), in.getLong(), in.getLong());
-    MetadataImage metadata = MetadataSnapshotCodec.load(bytes(in), backup.id());
+    ByteBuffer snapshot = bytes(in);
+    // Decompression would get around the limit on a manifest's size.
+    if (RecordBatches.list(snapshot).stream()
+        .anyMatch(it -> it.compression() != Compression.NONE)) {
+      throw new IllegalArgumentException("its metadata is compressed");
+    }
+    MetadataImage metadata = MetadataSnapshotCodec.load(snapshot, backup.id());
     Map<PartitionId, PartitionRange> partitions = new LinkedHashMap<>();
     Map<PartitionId, Long> older = new LinkedHashMap<>();
     for (int left = in.getInt(); left > 0; left--) {
@@ -147,14 +155,17 @@ public record BackupManifest(
       }
       long start = in.getLong();
       long stable = in.getLong();
-      partitions.put(
-          id, new PartitionRange(new LogRange(start, in.getLong(), epochsIn(bytes(in))), stable));
+      long end = in.getLong();
+      if (start < 0 || end < start) {
+        throw new IllegalArgumentException("%s has the offsets %s to %s".formatted(id, start, end));
+      }
+      partitions.put(id, new PartitionRange(new LogRange(start, end, epochsIn(bytes(in))), stable));
     }
     return new BackupManifest(backup, metadata, partitions, older);
   }
 
   private static int checksumOf(ByteBuffer object) {
-    return Crc32cCombiner.of(object, Integer.BYTES, object.limit() - Integer.BYTES);
+    return Crc32cCombiner.of(object, Integer.BYTES, object.limit());
   }
 
   private static ByteBuffer put(ByteBuffer out, UUID id) {

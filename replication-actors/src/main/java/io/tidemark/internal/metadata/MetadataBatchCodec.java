@@ -7,6 +7,7 @@ import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.RecordReader;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.UnsupportedFeatureLevelException;
 import java.nio.ByteBuffer;
@@ -25,17 +26,10 @@ public final class MetadataBatchCodec {
   private MetadataBatchCodec() {}
 
   /**
-   * Applies the committed records of these batches to the image.
+   * Applies the committed records of these batches to the image, and returns which partitions have
+   * changed.
    *
    * @param limit records at and after this offset are not committed
-   */
-  static MetadataImage apply(MetadataImage image, ByteBuffer batches, long limit) {
-    return change(image, batches, limit).after();
-  }
-
-  /**
-   * Like {@link #apply}, and also returns which partitions have changed.
-   *
    * @throws UnsupportedFeatureLevelException at a feature level above this build's
    */
   public static MetadataChange change(MetadataImage image, ByteBuffer batches, long limit) {
@@ -54,7 +48,8 @@ public final class MetadataBatchCodec {
         break;
       }
       batch.validate();
-      for (Record record : batch.records()) {
+      for (RecordReader records = batch.reader(); records.next(); ) {
+        Record record = records.record();
         if (record.offset() >= next.nextOffset()) {
           MetadataRecord decoded = recordOf(batch, record, decoder);
           checkLevel(decoded);

@@ -9,7 +9,10 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
 import io.tidemark.internal.version.BuildVersion;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 
 /**
  * Serializes a whole {@link MetadataImage}, for snapshots of the metadata log (KIP-630) and for
@@ -77,6 +80,27 @@ public final class MetadataSnapshotCodec {
    * @param endOffset offset of the first record that the content does not cover
    */
   public static MetadataImage load(ByteBuffer content, long endOffset) {
-    return MetadataBatchCodec.apply(MetadataImage.EMPTY, content, Long.MAX_VALUE).at(endOffset);
+    Map<UUID, Integer> partitionCounts = new HashMap<>();
+    return MetadataBatchCodec.change(
+            MetadataImage.EMPTY, content, Long.MAX_VALUE, bytes -> decode(bytes, partitionCounts))
+        .after()
+        .at(endOffset);
+  }
+
+  /**
+   * A topic's highest partition number determines its number of partitions. If gaps were allowed,
+   * one record in a forged backup could create a topic with two billion partitions.
+   */
+  private static MetadataRecord decode(byte[] bytes, Map<UUID, Integer> partitionCounts) {
+    MetadataRecord record = MetadataRecordCodec.decode(bytes);
+    if (record instanceof PartitionChanged changed) {
+      int expected = partitionCounts.merge(changed.partition().topicId(), 1, Integer::sum) - 1;
+      if (changed.partition().partition() != expected) {
+        throw new IllegalArgumentException(
+            "the metadata has %s where partition %s is expected"
+                .formatted(changed.partition(), expected));
+      }
+    }
+    return record;
   }
 }

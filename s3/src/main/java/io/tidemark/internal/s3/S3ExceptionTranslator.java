@@ -13,6 +13,12 @@ record S3ExceptionTranslator(S3Location location) {
    * @param action a verb, such as "read"
    */
   ObjectStoreException of(String action, String name, RuntimeException failure) {
+    // The SDK wraps the exception for an exceeded limit if it is thrown while a response is read.
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof ObjectStoreException exceededLimit) {
+        return exceededLimit;
+      }
+    }
     String url = location.urlOf(name);
     // Only this code means that an object is lost. A proxy, too, may answer with 404.
     if (failure instanceof AwsServiceException refusal && codeOf(refusal).equals("NoSuchKey")) {

@@ -1,7 +1,9 @@
 package io.tidemark.internal.s3;
 
+import io.tidemark.internal.archive.store.BoundedListing;
 import io.tidemark.internal.archive.store.ObjectStore;
 import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.archive.store.StoreLimits;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,6 +17,7 @@ import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
@@ -26,6 +29,7 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.model.CommonPrefix;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
@@ -39,6 +43,7 @@ final class S3ObjectStore implements ObjectStore {
   private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(30);
   private static final int RANGE_NOT_SATISFIABLE = 416;
   private static final int PAGE = 1_000;
+  private static final int MAX_PAGES = 10_000;
 
   private final S3Location location;
   private final AwsCredentialsProvider credentials;
@@ -103,7 +108,7 @@ final class S3ObjectStore implements ObjectStore {
           try {
             return s3.getObject(
                 it -> it.bucket(bucket()).key(key(name)).range(range),
-                (answer, body) -> read(answer, body, position, maxBytes));
+                (answer, body) -> read(answer, body, position, maxBytes, urlOf(name)));
           } catch (S3Exception e) {
             if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
               return ByteBuffer.allocate(0);
@@ -115,14 +120,17 @@ final class S3ObjectStore implements ObjectStore {
 
   /** A wrong or incomplete answer must fail here. Otherwise a sound object would seem damaged. */
   private static ByteBuffer read(
-      GetObjectResponse answer, InputStream body, long position, int maxBytes) throws IOException {
+      GetObjectResponse answer, InputStream body, long position, int maxBytes, String url)
+      throws IOException {
     if (position > 0 && answer.contentRange() == null) {
       throw new IllegalStateException("it does not support reads of a range");
     }
     if (answer.contentLength() == null) {
-      return ByteBuffer.wrap(body.readNBytes(maxBytes));
+      byte[] bytes = body.readNBytes(StoreLimits.bytesToRead(maxBytes));
+      return ByteBuffer.wrap(bytes, 0, StoreLimits.requireReadable(bytes.length, url));
     }
-    byte[] bytes = new byte[(int) Math.min(maxBytes, answer.contentLength())];
+    byte[] bytes =
+        new byte[StoreLimits.requireReadable(Math.min(maxBytes, answer.contentLength()), url)];
     int read = body.readNBytes(bytes, 0, bytes.length);
     if (read < bytes.length) {
       throw RetryableException.create(
@@ -135,40 +143,53 @@ final class S3ObjectStore implements ObjectStore {
   public List<String> list(String folder, String after, int limit) {
     ListObjectsV2Request request =
         listing(folder)
-            .startAfter(after.compareTo(folder) > 0 ? key(after) : null)
+            .startAfter(after.compareTo(folder) > 0 ? location.prefix() + after : null)
             .maxKeys(Math.min(limit, PAGE))
             .build();
-    return call(
-        "list",
+    return collect(
         folder,
-        s3 -> {
-          List<String> names = new ArrayList<>();
-          for (ListObjectsV2Response page : s3.listObjectsV2Paginator(request)) {
-            for (S3Object object : page.contents()) {
-              // Consoles and copying tools mark folders with empty objects.
-              if (!object.key().endsWith("/") && names.size() < limit) {
-                names.add(nameOf(object.key()));
-              }
-            }
-            if (names.size() == limit) {
-              break;
-            }
-          }
-          return names;
-        });
+        request,
+        new BoundedListing(this, folder, after, limit),
+        // Consoles and copying tools mark folders with empty objects.
+        page -> page.contents().stream().map(S3Object::key).filter(key -> !key.endsWith("/")));
   }
 
   @Override
   public List<String> folders(String folder) {
-    ListObjectsV2Request request = listing(folder).delimiter("/").build();
+    return collect(
+        folder,
+        listing(folder).delimiter("/").build(),
+        new BoundedListing(this, folder, "", Integer.MAX_VALUE),
+        page -> page.commonPrefixes().stream().map(CommonPrefix::prefix));
+  }
+
+  private List<String> collect(
+      String folder,
+      ListObjectsV2Request request,
+      BoundedListing listing,
+      Function<ListObjectsV2Response, Stream<String>> keys) {
     return call(
         "list",
         folder,
-        s3 ->
-            s3.listObjectsV2Paginator(request).commonPrefixes().stream()
-                .map(it -> nameOf(it.prefix()))
-                .sorted()
-                .toList());
+        s3 -> {
+          int pages = 0;
+          String lastToken = "";
+          for (ListObjectsV2Response page : s3.listObjectsV2Paginator(request)) {
+            keys.apply(page)
+                .filter(key -> key.startsWith(location.prefix()))
+                .forEach(key -> listing.add(nameOf(key)));
+            String token = page.nextContinuationToken();
+            if (listing.isFull() || token == null || token.isEmpty()) {
+              break;
+            }
+            if (++pages == MAX_PAGES || token.equals(lastToken)) {
+              throw new IllegalStateException(
+                  "the listing repeats itself, or has over %s pages".formatted(MAX_PAGES));
+            }
+            lastToken = token;
+          }
+          return listing.names();
+        });
   }
 
   private ListObjectsV2Request.Builder listing(String folder) {
@@ -219,7 +240,7 @@ final class S3ObjectStore implements ObjectStore {
   }
 
   private String key(String name) {
-    return location.prefix() + name;
+    return location.prefix() + StoreLimits.requireValidName(name);
   }
 
   private String nameOf(String key) {

@@ -2,6 +2,7 @@ package io.tidemark.internal.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -50,10 +51,14 @@ class S3ExceptionTranslatorTest {
         });
   }
 
-  private void assertReadFailsWith(String text, long position) {
+  private ObjectStore openStore() {
     String url = "s3://shop/backups?region=any&endpoint=http://127.0.0.1:";
     S3Location at = S3Location.parse(URI.create(url + server.getAddress().getPort()), Map.of());
-    try (ObjectStore store = new S3ObjectStore(at, credentials, Duration.ofMinutes(2))) {
+    return new S3ObjectStore(at, credentials, Duration.ofMinutes(2));
+  }
+
+  private void assertReadFailsWith(String text, long position) {
+    try (ObjectStore store = openStore()) {
       ObjectStoreException error =
           assertThrows(ObjectStoreException.class, () -> store.get("a", position, 100));
 
@@ -137,5 +142,35 @@ class S3ExceptionTranslatorTest {
         new S3Location("shop", "a/b/", URI.create("https://own:1"), "r"),
         S3Location.parse(
             URI.create("s3://shop/a//b/?endpoint=https://own:1&region=r"), environment));
+  }
+
+  @Test
+  void a_huge_length_is_not_allocated() {
+    answer(200, "a", Integer.MAX_VALUE - 1);
+
+    try (ObjectStore store = openStore()) {
+      assertThatThrownBy(() -> store.get("a", 0, Integer.MAX_VALUE))
+          .hasMessageStartingWith("the object s3://shop/backups/a is damaged, or too large");
+    }
+  }
+
+  @Test
+  void a_listing_omits_keys_that_lead_out_of_the_folder_and_does_not_repeat_forever() {
+    answer(
+        200,
+        """
+        <ListBucketResult>
+          <Contents><Key>a</Key></Contents>
+          <Contents><Key>backups/a/1</Key></Contents>
+          <Contents><Key>backups/b/../../other</Key></Contents>
+          <Contents><Key>backups/b/1</Key></Contents>
+          <IsTruncated>true</IsTruncated><NextContinuationToken>same</NextContinuationToken>
+        </ListBucketResult>""",
+        0);
+
+    try (ObjectStore store = openStore()) {
+      assertThat(store.list("b/", "", 1)).containsExactly("b/1");
+      assertThatThrownBy(() -> store.list("b/", "", 2)).hasMessageContaining("repeats itself");
+    }
   }
 }

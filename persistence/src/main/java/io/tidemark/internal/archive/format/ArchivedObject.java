@@ -6,7 +6,10 @@ import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * Reads one uploaded piece of a partition's log from the object store, and verifies its checksums.
@@ -23,23 +26,34 @@ public record ArchivedObject(
   /** The most that one read gets, unless a batch is larger. */
   public static final int RANGE_BYTES = 4 << 20;
 
+  /** A larger trailer takes a second read, after its size has been checked. */
+  private static final int USUAL_TRAILER_BYTES = 1 << 20;
+
   public static ArchivedObject open(PartitionFolder folder, ObjectName name) {
-    return of(folder, name, name.bytes(), folder.get(name, name.bytes(), Integer.MAX_VALUE));
+    return of(folder, name, name.bytes(), download(folder, name, name.bytes()));
+  }
+
+  /** Reads the bytes for {@link #of}. Their number is bounded, however large the object is. */
+  public static ByteBuffer download(PartitionFolder folder, ObjectName name, int position) {
+    return folder.get(name, position, name.bytes() - position + USUAL_TRAILER_BYTES);
   }
 
   /**
    * @param position where the bytes begin in the object: at 0, or at the trailer
+   * @param bytes the result of {@link #download}
    */
   public static ArchivedObject of(
       PartitionFolder folder, ObjectName name, int position, ByteBuffer bytes) {
     int batches = Math.min(name.bytes() - position, bytes.remaining());
-    ObjectTrailer trailer = ObjectTrailer.decode(bytes.slice().position(batches).slice());
+    ByteBuffer encoded = wholeTrailer(folder, name, bytes.slice().position(batches).slice());
+    ObjectTrailer trailer = parse(folder, name, () -> ObjectTrailer.decode(encoded));
     if (trailer == null) {
       throw folder.damaged(name, "its trailer is cut off, or has a wrong checksum");
     }
     RemotePartInstalled state = trailer.state();
     if (state.endOffset() != name.whole().end()
-        || state.epochs().latest() != name.whole().epoch()) {
+        || state.epochs().latest() != name.whole().epoch()
+        || !trailer.fits(name)) {
       throw folder.damaged(name, "it has the content of another object");
     }
     // A slice would keep the trailer's bytes in memory as long as any batch.
@@ -48,6 +62,30 @@ public record ArchivedObject(
             ? ByteBuffer.allocate(batches).put(bytes.slice().limit(batches)).flip()
             : null;
     return new ArchivedObject(folder, name, trailer, content);
+  }
+
+  private static ByteBuffer wholeTrailer(
+      PartitionFolder folder, ObjectName name, ByteBuffer beginning) {
+    if (beginning.remaining() < USUAL_TRAILER_BYTES) {
+      return beginning;
+    }
+    long declared = ObjectTrailer.declaredBytes(beginning);
+    if (declared < USUAL_TRAILER_BYTES || declared > ObjectTrailer.maxBytesOf(name)) {
+      throw folder.oversized(name);
+    }
+    // If anything follows the trailer, the additional byte makes the checksum fail.
+    return folder.get(name, name.bytes(), (int) declared + 1).slice();
+  }
+
+  /** Anybody can compute a checksum, so bytes with a correct one may still be malformed. */
+  private static <T> T parse(PartitionFolder folder, ObjectName name, Supplier<T> parser) {
+    try {
+      return parser.get();
+    } catch (NewerFormatException e) {
+      throw e;
+    } catch (RuntimeException e) {
+      throw folder.damaged(name, "it is malformed (%.200s)".formatted(e));
+    }
   }
 
   public int ranges() {
@@ -72,6 +110,11 @@ public record ArchivedObject(
           name,
           "the %s bytes at position %s have a wrong checksum"
               .formatted(range.bytes(), range.position()));
+    }
+    List<RecordBatch> parsed = parse(folder, name, () -> RecordBatches.list(batches));
+    if (parsed.get(parsed.size() - 1).nextOffset() != range.end()) {
+      throw folder.damaged(
+          name, "the batches at position %s do not match its index".formatted(range.position()));
     }
     return batches;
   }

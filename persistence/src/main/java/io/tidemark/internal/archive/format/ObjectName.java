@@ -75,8 +75,17 @@ public record ObjectName(
     return new ObjectName(offset, offset, epoch, 0, 0, 0, null);
   }
 
-  /** Returns null for the name of something else. */
+  /** Returns null for a name that no node would have written. */
   public static ObjectName parse(String name) {
+    ObjectName parsed = parseFields(name);
+    return parsed != null
+            && parsed.ends.stream().allMatch(it -> it.offset >= parsed.first)
+            && parsed.toString().equals(name)
+        ? parsed
+        : null;
+  }
+
+  private static ObjectName parseFields(String name) {
     Matcher matcher = FORM.matcher(name);
     try {
       return !matcher.matches()

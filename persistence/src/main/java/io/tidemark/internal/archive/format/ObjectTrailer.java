@@ -41,6 +41,37 @@ public record ObjectTrailer(
    */
   public record Range(long end, long maxTimestamp, int position, int bytes, int crc) {}
 
+  /**
+   * The largest trailer that an object may have. The fixed part is for the producer state, and the
+   * rest is for aborted transactions, whose number grows with the size of the batches.
+   */
+  static int maxBytesOf(ObjectName name) {
+    return (16 << 20) + name.bytes() / 2;
+  }
+
+  /** The size that a trailer claims to have. */
+  static long declaredBytes(ByteBuffer beginning) {
+    int lengthAt = Integer.BYTES + 1;
+    return lengthAt + Integer.BYTES + Integer.toUnsignedLong(beginning.getInt(lengthAt));
+  }
+
+  /** Returns whether the index covers exactly the bytes and offsets that the name announces. */
+  boolean fits(ObjectName name) {
+    long position = 0;
+    long offset = name.first();
+    for (Range range : ranges) {
+      if (range.position != position || range.bytes <= 0 || range.end <= offset) {
+        return false;
+      }
+      position += range.bytes;
+      offset = range.end;
+    }
+    return position == name.bytes()
+        && offset == name.whole().end()
+        && (name.ends().size() == 1
+            || (earliest != null && earliest.endOffset() == name.ends().get(0).offset()));
+  }
+
   /** An estimate. */
   public long heapBytes() {
     return 4L * stateBytes() + (long) ENTRY_BYTES * (ranges.size() + aborted.entries().size());

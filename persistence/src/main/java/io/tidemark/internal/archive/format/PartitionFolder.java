@@ -40,6 +40,13 @@ public record PartitionFolder(ObjectStore store, String path) {
   }
 
   public void put(ObjectName name, List<ByteBuffer> content) {
+    // Readers would take a larger object for damaged, after replicas have begun to rely on it.
+    if (content.stream().mapToLong(ByteBuffer::remaining).sum() > maxBytesOf(name)) {
+      throw new ObjectStoreException(
+          "cannot write %s: the state of the partition's producers and transactions exceeds %s bytes"
+              .formatted(store.urlOf(path + name), ObjectTrailer.maxBytesOf(name)),
+          null);
+    }
     store.put(path + name, content);
   }
 
@@ -51,11 +58,24 @@ public record PartitionFolder(ObjectStore store, String path) {
     store.delete(path + name);
   }
 
-  /**
-   * @param other a folder in the same store
-   */
+  /** Copies an object to a folder in the same store or in another one. */
   public void copyTo(ObjectName name, PartitionFolder other) {
-    store.copy(path + name, other.path + name);
+    if (get(name, maxBytesOf(name), 1).hasRemaining()) {
+      throw oversized(name);
+    }
+    if (store.equals(other.store)) {
+      store.copy(path + name, other.path + name);
+    } else {
+      other.put(name, List.of(get(name, 0, Integer.MAX_VALUE)));
+    }
+  }
+
+  private static long maxBytesOf(ObjectName name) {
+    return (long) name.bytes() + ObjectTrailer.maxBytesOf(name);
+  }
+
+  ObjectStoreException oversized(ObjectName name) {
+    return damaged(name, "it is larger than its name and its trailer allow");
   }
 
   ObjectStoreException damaged(ObjectName name, String why) {

@@ -4,11 +4,11 @@ import io.tidemark.internal.journal.files.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
@@ -16,6 +16,9 @@ import java.util.UUID;
  * An {@link ObjectStore} that keeps each object as a file below a directory that all nodes share,
  * for example through NFS. A file is written under a temporary name, flushed and then renamed, so
  * readers never see a partial object.
+ *
+ * <p>Others may be able to write to the directory, so only regular files count as objects, and no
+ * symbolic link below the root is followed (see {@link StoreDirectory}).
  */
 final class DirectoryObjectStore implements ObjectStore {
   /** Begins the names of files that are being written. */
@@ -27,6 +30,8 @@ final class DirectoryObjectStore implements ObjectStore {
   /** The JDK keeps a native buffer for each thread, as large as its largest read or write. */
   private static final int STEP_BYTES = 256 << 10;
 
+  private static final int WRITE_ATTEMPTS = 5;
+
   private final Path root;
 
   DirectoryObjectStore(Path root) {
@@ -35,12 +40,25 @@ final class DirectoryObjectStore implements ObjectStore {
 
   @Override
   public void put(String name, List<ByteBuffer> content) {
-    Path file = fileOf(name);
+    for (int attempt = 1; ; attempt++) {
+      try (StoreDirectory directory = openFolderOf(name, true)) {
+        write(directory, fileNameOf(name), content);
+        return;
+      } catch (IOException e) {
+        // When two nodes create the same folder, one may replace the other's while it is empty.
+        if (!(e instanceof NoSuchFileException) || attempt == WRITE_ATTEMPTS) {
+          throw failed("write", name, e);
+        }
+      }
+    }
+  }
+
+  private static void write(StoreDirectory directory, String file, List<ByteBuffer> content)
+      throws IOException {
     // Two nodes may write the same object.
-    Path unfinished = file.resolveSibling(UNFINISHED + UUID.randomUUID());
+    String unfinished = UNFINISHED + UUID.randomUUID();
     try {
-      DurableFiles.createDirectory(file.getParent());
-      try (FileChannel out = DurableFiles.openOrCreate(unfinished)) {
+      try (FileChannel out = directory.createFile(unfinished)) {
         for (ByteBuffer part : content) {
           for (int at = part.position(); at < part.limit(); ) {
             at += out.write(part.slice(at, Math.min(STEP_BYTES, part.limit() - at)));
@@ -48,22 +66,39 @@ final class DirectoryObjectStore implements ObjectStore {
         }
         out.force(true);
       }
-      DurableFiles.moveIntoPlace(unfinished, file);
+      directory.move(unfinished, directory, file);
     } catch (IOException e) {
-      DurableFiles.discard(unfinished, e);
-      throw failed("write", name, e);
+      discard(directory, unfinished);
+      throw e;
+    }
+    directory.flush();
+  }
+
+  private static void discard(StoreDirectory directory, String unfinished) {
+    try {
+      directory.deleteFile(unfinished);
+    } catch (IOException ignored) {
+      // The store may be read-only. A later listing tries again.
     }
   }
 
   @Override
   public ByteBuffer get(String name, long position, int maxBytes) {
-    try (FileChannel in = FileChannel.open(fileOf(name))) {
-      int size = (int) Math.max(0, Math.min(maxBytes, in.size() - position));
-      ByteBuffer bytes = ByteBuffer.allocate(size);
-      for (int at = 0; at < size; at += STEP_BYTES) {
-        DurableFiles.readFully(in, bytes.slice(at, Math.min(STEP_BYTES, size - at)), position + at);
+    try (StoreDirectory directory = openFolderOf(name, false)) {
+      if (!directory.attributesOf(fileNameOf(name)).isRegularFile()) {
+        throw ObjectStoreException.damaged(
+            urlOf(name), "it is a symbolic link, a directory or a special file");
       }
-      return bytes;
+      try (FileChannel in = directory.openForReading(fileNameOf(name))) {
+        long available = Math.max(0, Math.min(maxBytes, in.size() - position));
+        int size = StoreLimits.requireReadable(available, urlOf(name));
+        ByteBuffer bytes = ByteBuffer.allocate(size);
+        for (int at = 0; at < size; at += STEP_BYTES) {
+          DurableFiles.readFully(
+              in, bytes.slice(at, Math.min(STEP_BYTES, size - at)), position + at);
+        }
+        return bytes;
+      }
     } catch (NoSuchFileException e) {
       throw ObjectStoreException.missing(urlOf(name));
     } catch (IOException e) {
@@ -73,46 +108,59 @@ final class DirectoryObjectStore implements ObjectStore {
 
   @Override
   public List<String> list(String folder, String after, int limit) {
-    List<String> names = new ArrayList<>();
-    for (String name : entriesOf(folder)) {
-      if (names.size() < limit && name.endsWith("/")) {
-        names.addAll(list(name, after, limit - names.size()));
-      } else if (names.size() < limit && name.compareTo(after) > 0) {
-        names.add(name);
-      }
+    return list(folder, false, new BoundedListing(this, folder, after, limit));
+  }
+
+  private List<String> list(String folder, boolean wantsFolders, BoundedListing listing) {
+    try (StoreDirectory directory = openFolderOf(folder, false)) {
+      collect(directory, folder, wantsFolders, listing);
+      return listing.names();
+    } catch (NoSuchFileException e) {
+      return List.of();
+    } catch (DirectoryIteratorException e) {
+      throw failed("list", folder, e.getCause());
+    } catch (IOException e) {
+      throw failed("list", folder, e);
     }
-    return names;
   }
 
   @Override
   public List<String> folders(String folder) {
-    return entriesOf(folder).stream().filter(it -> it.endsWith("/")).toList();
+    return list(folder, true, new BoundedListing(this, folder, "", Integer.MAX_VALUE));
   }
 
   /** Also deletes abandoned files, because nobody else sees them. */
-  private List<String> entriesOf(String folder) {
-    List<String> names = new ArrayList<>();
-    try {
-      for (Path file : DurableFiles.list(fileOf(folder))) {
-        try {
-          BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
-          String name = file.getFileName().toString();
-          if (!name.startsWith(".")) {
-            names.add(folder + name + (attributes.isDirectory() ? "/" : ""));
-          } else if (name.startsWith(UNFINISHED)
-              && System.currentTimeMillis() - attributes.lastModifiedTime().toMillis()
-                  > ABANDONED_MS
-              && Files.isWritable(file)) {
-            Files.delete(file);
-          }
-        } catch (NoSuchFileException deletedMeanwhile) {
-          // It is not part of the listing.
-        }
+  private static void collect(
+      StoreDirectory directory, String folder, boolean wantsFolders, BoundedListing listing)
+      throws IOException {
+    for (Path entry : directory.entries()) {
+      String file = entry.getFileName().toString();
+      boolean isUnfinished = file.startsWith(UNFINISHED);
+      if (!StoreLimits.isValidName(isUnfinished ? file.substring(1) : file)) {
+        continue;
       }
-    } catch (IOException e) {
-      throw failed("list", folder, e);
+      try {
+        BasicFileAttributes attributes = directory.attributesOf(file);
+        String name = folder + file;
+        if (isUnfinished) {
+          if (System.currentTimeMillis() - attributes.lastModifiedTime().toMillis()
+              > ABANDONED_MS) {
+            discard(directory, file);
+          }
+        } else if (attributes.isRegularFile() && !wantsFolders) {
+          listing.add(name);
+        } else if (attributes.isDirectory() && wantsFolders) {
+          listing.add(name + "/");
+        } else if (attributes.isDirectory() && StoreLimits.isValidName(name + "/")) {
+          // Valid names have a maximum depth, which bounds this recursion.
+          try (StoreDirectory child = directory.openDirectory(file)) {
+            collect(child, name + "/", false, listing);
+          }
+        }
+      } catch (NoSuchFileException deletedMeanwhile) {
+        // It is not part of the listing.
+      }
     }
-    return names.stream().sorted().toList();
   }
 
   @Override
@@ -122,8 +170,12 @@ final class DirectoryObjectStore implements ObjectStore {
 
   @Override
   public void delete(String name) {
-    try {
-      Files.deleteIfExists(fileOf(name));
+    try (StoreDirectory directory = openFolderOf(name, false)) {
+      if (!directory.attributesOf(fileNameOf(name)).isDirectory()) {
+        directory.deleteFile(fileNameOf(name));
+      }
+    } catch (NoSuchFileException alreadyDeleted) {
+      // Deleting is idempotent.
     } catch (IOException e) {
       throw failed("delete", name, e);
     }
@@ -135,15 +187,63 @@ final class DirectoryObjectStore implements ObjectStore {
   }
 
   boolean lacks(String folder) {
-    return Files.notExists(fileOf(folder));
+    return Files.notExists(root.resolve(folder));
   }
 
-  private Path fileOf(String name) {
-    Path file = root.resolve(name).normalize();
-    if (!file.startsWith(root)) {
-      throw new IllegalArgumentException("the name " + name + " leads out of " + root);
+  private static String fileNameOf(String name) {
+    return name.substring(name.lastIndexOf('/') + 1);
+  }
+
+  /** Descends from the root, one directory at a time, to the name's last slash. */
+  private StoreDirectory openFolderOf(String name, boolean forWriting) throws IOException {
+    String[] parts = StoreLimits.requireValidName(name).split("/", -1);
+    if (forWriting) {
+      DurableFiles.createDirectory(root);
     }
-    return file;
+    StoreDirectory directory = StoreDirectory.openRoot(root);
+    for (int i = 0; i < parts.length - 1; i++) {
+      try (StoreDirectory parent = directory) {
+        if (forWriting) {
+          ensureDurableFolder(parent, parts[i]);
+        }
+        directory = parent.openDirectory(parts[i]);
+      }
+    }
+    return directory;
+  }
+
+  private void ensureDurableFolder(StoreDirectory parent, String name) throws IOException {
+    if (!parent.has(name)) {
+      createFolder(parent, name);
+    }
+    try (StoreDirectory folder = parent.openDirectory(name)) {
+      // Whoever has created an empty folder may not have flushed its parent yet.
+      if (!folder.entries().iterator().hasNext()) {
+        parent.flush();
+      }
+    } catch (DirectoryIteratorException e) {
+      throw e.getCause();
+    }
+  }
+
+  /**
+   * Java can only create a directory by its path, in which a link may have appeared meanwhile. The
+   * folder is therefore created in the root, whose path is trusted, and then moved to its parent.
+   */
+  private synchronized void createFolder(StoreDirectory parent, String name) throws IOException {
+    Path unfinished = root.resolve(UNFINISHED + UUID.randomUUID());
+    try (StoreDirectory top = StoreDirectory.openRoot(root)) {
+      Files.createDirectory(unfinished, DurableFiles.permissions(root, "rwx------"));
+      if (!parent.has(name)) {
+        top.move(unfinished.getFileName().toString(), parent, name);
+      }
+    } catch (IOException e) {
+      if (!parent.has(name)) {
+        throw e;
+      }
+    } finally {
+      Files.deleteIfExists(unfinished);
+    }
   }
 
   private ObjectStoreException failed(String action, String name, IOException cause) {

@@ -10,6 +10,9 @@ import java.util.List;
  * <p>Implementations are thread-safe. Each method blocks, and throws an {@link
  * ObjectStoreException} when it fails. A write that fails may still have taken effect. A write that
  * has returned is visible to all later reads and listings.
+ *
+ * <p>The store's content is not trusted. Implementations apply the {@link StoreLimits} to names and
+ * reads, and collect listings in a {@link BoundedListing}.
  */
 public interface ObjectStore extends AutoCloseable {
 

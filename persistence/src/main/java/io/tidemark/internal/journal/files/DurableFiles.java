@@ -30,7 +30,7 @@ import java.util.Set;
 public final class DurableFiles {
   private DurableFiles() {}
 
-  private static FileAttribute<?>[] permissions(Path path, String posix) {
+  public static FileAttribute<?>[] permissions(Path path, String posix) {
     return path.getFileSystem().supportedFileAttributeViews().contains("posix")
         ? new FileAttribute<?>[] {
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(posix))

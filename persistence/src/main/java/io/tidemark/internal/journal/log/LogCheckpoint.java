@@ -6,6 +6,7 @@ import io.tidemark.internal.journal.segment.SegmentHeader;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
@@ -31,12 +32,15 @@ public record LogCheckpoint(long deleted, long durable, long position, int salt)
   private static final int VERSION = 1;
   private static final int SIZE = 40;
 
+  /** A larger file is damaged, whichever release has written it, and is not read into memory. */
+  private static final int MAX_SIZE = 4_096;
+
   public static LogCheckpoint read(String persistenceId, Path folder) throws IOException {
     Path file = folder.resolve(FILE);
     if (!DurableFiles.exists(file)) {
       return NONE;
     }
-    byte[] content = DurableFiles.read(file);
+    byte[] content = Files.size(file) > MAX_SIZE ? new byte[0] : DurableFiles.read(file);
     ByteBuffer bytes = ByteBuffer.wrap(content);
     boolean whole =
         content.length >= SIZE

@@ -1,14 +1,18 @@
 package io.tidemark.internal.archive.store;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.common.Compression;
 import io.tidemark.internal.archive.CoveringObjects;
+import io.tidemark.internal.archive.ObjectPrefetcher;
 import io.tidemark.internal.archive.ObjectUpload;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.ObjectTrailer;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -19,10 +23,12 @@ import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.TransactionMarker;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -76,6 +82,8 @@ class ArchiveFormatTest {
 
     assertEquals(part, ObjectName.parse(part.toString()));
     assertNull(ObjectName.parse("notes.txt"));
+    assertNull(ObjectName.parse(NAME.replace("-69", "-069")));
+    assertNull(ObjectName.parse(NAME.replace("-69", "-69_5-0")));
     assertNull(ObjectName.parse(NAME.replace("-69", "-99999999999")));
   }
 
@@ -106,5 +114,48 @@ class ArchiveFormatTest {
     assertEquals(10, cover.expiredTo(0, 30, 150, Long.MIN_VALUE));
     assertEquals(20, cover.expiredTo(0, 30, -1, 3));
     assertEquals(10, cover.expiredTo(0, 19, 0, Long.MAX_VALUE));
+  }
+
+  @Test
+  void an_oversized_object_is_damaged() throws IOException {
+    ArchivedObject object = upload(new DirectoryObjectStore(dir));
+    PartitionFolder folder = object.folder();
+    try (var file = new RandomAccessFile(dir.resolve(NAME).toFile(), "rw")) {
+      file.setLength(3L << 30);
+    }
+
+    List.<Runnable>of(
+            () -> ArchivedObject.open(folder, object.name()),
+            () -> ObjectPrefetcher.Threads.NONE.open(folder, List.of(object.name())).next(),
+            () -> folder.copyTo(object.name(), folder),
+            () -> folder.get(object.name(), 0, Integer.MAX_VALUE))
+        .forEach(read -> assertThatThrownBy(read::run).hasMessageContaining("is damaged"));
+  }
+
+  private ArchivedObject reopenedWith(int rangeBytes, int abortedTransactions) {
+    ArchivedObject object = upload(new DirectoryObjectStore(dir));
+    var aborted =
+        LongStream.range(0, abortedTransactions)
+            .mapToObj(i -> new AbortedTransactionIndex.Entry(i, 0, i + 1, 0))
+            .toList();
+    var trailer =
+        new ObjectTrailer(
+            List.of(new ObjectTrailer.Range(1, 0, 0, rangeBytes, 0)),
+            AbortedTransactionIndex.of(aborted),
+            0,
+            object.trailer().state(),
+            null);
+    object.folder().put(object.name(), List.of(inTransaction, trailer.encode()));
+    return ArchivedObject.open(object.folder(), object.name());
+  }
+
+  @Test
+  void an_index_with_a_forged_size_is_damaged() {
+    assertThatThrownBy(() -> reopenedWith(Integer.MAX_VALUE, 0)).hasMessageContaining("is damaged");
+  }
+
+  @Test
+  void a_trailer_may_be_larger_than_the_first_read() {
+    assertThat(reopenedWith(69, 40_000).trailer().aborted().entries()).hasSize(40_000);
   }
 }

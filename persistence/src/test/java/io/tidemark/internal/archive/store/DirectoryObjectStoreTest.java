@@ -2,6 +2,7 @@ package io.tidemark.internal.archive.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -13,8 +14,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class DirectoryObjectStoreTest {
@@ -78,5 +82,72 @@ class DirectoryObjectStoreTest {
             () -> ObjectStores.open("gs://b", ConfigFactory.empty()));
 
     assertThat(refused.getMessage()).contains("use a directory or s3://");
+  }
+
+  private List<Runnable> operationsOn(String folder) {
+    return List.of(
+        () -> assertThat(store.list(folder, "", 10)).doesNotContain(folder + "secret"),
+        () -> assertEquals(0, store.get(folder + "secret", 0, 10).remaining()),
+        () -> store.delete(folder + "secret"),
+        () -> store.put(folder + "new/object", List.of()));
+  }
+
+  @Test
+  void no_operation_follows_a_link(@TempDir Path outside) throws IOException {
+    Path secret = Files.writeString(outside.resolve("secret"), "text");
+    Files.createSymbolicLink(dir.resolve("a-c/folder"), outside);
+    Files.createSymbolicLink(dir.resolve("a-c/file"), secret);
+
+    assertThat(store.list("a-c/", "", 10)).containsExactly("a-c/4");
+    assertThat(store.folders("a-c/")).isEmpty();
+    assertThatThrownBy(() -> store.copy("a-c/file", "copy")).hasMessageContaining("is damaged");
+    operationsOn("a-c/folder/")
+        .forEach(it -> assertThatThrownBy(it::run).hasMessageContaining("symbolic link"));
+    store.put("a-c/file", List.of());
+    assertThat(secret).hasContent("text");
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void a_folder_that_turns_into_a_link_or_a_pipe_does_no_harm(@TempDir Path outside)
+      throws Exception {
+    Files.writeString(outside.resolve("secret"), "text");
+    Files.createSymbolicLink(dir.resolve("link"), outside);
+    assertEquals(0, new ProcessBuilder("mkfifo", dir.resolve("pipe").toString()).start().waitFor());
+
+    var node = CompletableFuture.runAsync(() -> useDespiteFailures("swapped/"));
+    for (int round = 0; !node.isDone(); round++) {
+      Path next = dir.resolve(List.of("a", "link", "a", "pipe").get(round % 4));
+      // If the node has created the folder meanwhile, it is moved out of the way.
+      boolean isInPlace = next.toFile().renameTo(dir.resolve("swapped").toFile());
+      Files.move(dir.resolve("swapped"), isInPlace ? next : dir.resolve("created-" + round));
+    }
+
+    node.join();
+    assertThat(outside.toFile().list()).containsExactly("secret");
+    assertThatThrownBy(() -> store.get("pipe", 0, 1)).hasMessageContaining("is damaged");
+  }
+
+  private void useDespiteFailures(String folder) {
+    for (int i = 0; i < 200; i++) {
+      for (Runnable operation : operationsOn(folder)) {
+        try {
+          operation.run();
+        } catch (ObjectStoreException expected) {
+          // The folder was a link or a pipe at that moment.
+        }
+      }
+    }
+  }
+
+  @Test
+  void invalid_names_are_neither_listed_nor_used() throws IOException {
+    Files.createFile(dir.resolve("a-c/line\nbreak"));
+    Files.createFile(Files.createDirectories(dir.resolve("a-c/" + "d/".repeat(50))).resolve("x"));
+
+    assertThat(store.list("a-c/", "", 10)).containsExactly("a-c/4");
+    for (String name : List.of("../x", "a-c/../a/1", "/x", "a//1")) {
+      assertThatThrownBy(() -> store.delete(name)).hasMessageContaining("not a valid name");
+    }
   }
 }

@@ -1,0 +1,60 @@
+package io.tidemark.internal.archive.store;
+
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+
+/**
+ * Collects the result of a listing from the names that a store returns, in any order. Nodes read
+ * and delete what a listing contains, so names that are invalid or outside of the requested folder
+ * are left out.
+ *
+ * <p>Invariant: the names take at most {@link StoreLimits#MAX_METADATA_BYTES}. A longer listing
+ * fails instead of being truncated, because its reader would conclude that objects are missing.
+ */
+public final class BoundedListing {
+  private static final int OVERHEAD_BYTES = 80;
+
+  private final NavigableSet<String> names = new TreeSet<>();
+  private final ObjectStore store;
+  private final String folder;
+  private final String after;
+  private final int limit;
+  private long bytes;
+
+  /** Takes the arguments of {@link ObjectStore#list}. */
+  public BoundedListing(ObjectStore store, String folder, String after, int limit) {
+    this.store = store;
+    this.folder = folder;
+    this.after = after;
+    this.limit = limit;
+  }
+
+  public void add(String name) {
+    if (!name.startsWith(folder)
+        || name.compareTo(after) <= 0
+        || !StoreLimits.isValidName(name)
+        || !names.add(name)) {
+      return;
+    }
+    bytes += OVERHEAD_BYTES + name.length();
+    if (names.size() > limit) {
+      bytes -= OVERHEAD_BYTES + names.pollLast().length();
+    }
+    if (bytes > StoreLimits.MAX_METADATA_BYTES) {
+      throw new ObjectStoreException(
+          "cannot list %s: it has at least %s entries, which is too many for this node. Remove what Tidemark has not written, or give the node a larger heap"
+              .formatted(store.urlOf(folder), names.size()),
+          null);
+    }
+  }
+
+  public boolean isFull() {
+    return names.size() == limit;
+  }
+
+  /** The lowest names, in ascending order. */
+  public List<String> names() {
+    return List.copyOf(names);
+  }
+}

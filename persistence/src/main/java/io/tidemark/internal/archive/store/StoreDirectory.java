@@ -1,0 +1,144 @@
+package io.tidemark.internal.archive.store;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.SecureDirectoryStream;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.BasicFileAttributeView;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileAttribute;
+import java.util.Set;
+
+/**
+ * An open directory of a {@link DirectoryObjectStore}, whose operations do not follow symbolic
+ * links.
+ *
+ * <p>Checking a path before using it is not enough, because somebody can replace one of its
+ * directories with a link in between. Operations are therefore relative to the directory's file
+ * descriptor. On platforms where the JDK has no {@link SecureDirectoryStream}, only the checks
+ * remain.
+ *
+ * @param entries can be iterated once
+ */
+record StoreDirectory(Path path, DirectoryStream<Path> entries) implements Closeable {
+
+  /** Follows links, because the operator has configured this path. */
+  static StoreDirectory openRoot(Path root) throws IOException {
+    return new StoreDirectory(root, Files.newDirectoryStream(root.resolve(".")));
+  }
+
+  StoreDirectory openDirectory(String name) throws IOException {
+    if (!attributesOf(name).isDirectory()) {
+      throw new FileSystemException(
+          path.resolve(name).toString(),
+          null,
+          "it is a symbolic link or a file where a directory is expected; remove it");
+    }
+    if (!(entries instanceof SecureDirectoryStream<Path> secure)) {
+      return openRoot(path.resolve(name));
+    }
+    // If the entry has just become a named pipe, opening "name" would block forever, whereas
+    // "name/." fails. That form follows links, so the directory's identity is checked afterwards.
+    SecureDirectoryStream<Path> opened = secure.newDirectoryStream(relative(name + "/."));
+    try {
+      Object identity =
+          opened.getFileAttributeView(BasicFileAttributeView.class).readAttributes().fileKey();
+      if (!identity.equals(attributesOf(name).fileKey())) {
+        throw new NoSuchFileException(path.resolve(name).toString(), null, "it was replaced");
+      }
+      return new StoreDirectory(path.resolve(name), opened);
+    } catch (IOException e) {
+      opened.close();
+      throw e;
+    }
+  }
+
+  BasicFileAttributes attributesOf(String name) throws IOException {
+    return entries instanceof SecureDirectoryStream<Path> secure
+        ? secure
+            .getFileAttributeView(relative(name), BasicFileAttributeView.class, NOFOLLOW_LINKS)
+            .readAttributes()
+        : Files.readAttributes(path.resolve(name), BasicFileAttributes.class, NOFOLLOW_LINKS);
+  }
+
+  boolean has(String name) throws IOException {
+    try {
+      attributesOf(name);
+      return true;
+    } catch (NoSuchFileException e) {
+      return false;
+    }
+  }
+
+  FileChannel openForReading(String name) throws IOException {
+    try {
+      // If the file has just become a named pipe, opening it only for reading would block forever.
+      return open(name, Set.of(READ, WRITE, NOFOLLOW_LINKS));
+    } catch (FileSystemException e) {
+      if (e instanceof NoSuchFileException || !attributesOf(name).isRegularFile()) {
+        throw e;
+      }
+      // The store from which a cluster is restored may be read-only.
+      return open(name, Set.of(READ, NOFOLLOW_LINKS));
+    }
+  }
+
+  /** Never opens an existing file, which could be a hard link to a file outside of the store. */
+  FileChannel createFile(String name) throws IOException {
+    return open(name, Set.of(WRITE, CREATE_NEW), DurableFiles.permissions(path, "rw-------"));
+  }
+
+  private FileChannel open(String name, Set<OpenOption> options, FileAttribute<?>... attributes)
+      throws IOException {
+    return entries instanceof SecureDirectoryStream<Path> secure
+        ? (FileChannel) secure.newByteChannel(relative(name), options, attributes)
+        : FileChannel.open(path.resolve(name), options, attributes);
+  }
+
+  /** Renames an entry atomically. */
+  void move(String name, StoreDirectory target, String newName) throws IOException {
+    if (entries instanceof SecureDirectoryStream<Path> from
+        && target.entries instanceof SecureDirectoryStream<Path> to) {
+      from.move(relative(name), to, relative(newName));
+    } else {
+      Files.move(path.resolve(name), target.path.resolve(newName), StandardCopyOption.ATOMIC_MOVE);
+    }
+  }
+
+  void deleteFile(String name) throws IOException {
+    if (entries instanceof SecureDirectoryStream<Path> secure) {
+      secure.deleteFile(relative(name));
+    } else {
+      Files.delete(path.resolve(name));
+    }
+  }
+
+  /** Makes the directory's entries durable. */
+  void flush() throws IOException {
+    try (FileChannel channel = open(".", Set.of(READ))) {
+      channel.force(true);
+    }
+  }
+
+  private Path relative(String name) {
+    return path.getFileSystem().getPath(name);
+  }
+
+  @Override
+  public void close() throws IOException {
+    entries.close();
+  }
+}
