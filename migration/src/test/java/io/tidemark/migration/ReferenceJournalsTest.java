@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ReferenceJournalsTest {
   private static final long SEED = Long.getLong("tidemark.reference.seed", new Random().nextLong());
   private static final int CHANGES = Integer.getInteger("tidemark.reference.changes", 150);
-  private static final int JOURNALS = 30;
+  private static final int JOURNALS = 31;
   private static final AtomicInteger USED = new AtomicInteger();
 
   private static Postgres postgres;
@@ -453,5 +453,19 @@ class ReferenceJournalsTest {
       // Other tests need the database open.
       result(next.migrationTo(old).catchUp());
     }
+  }
+
+  @Test
+  void a_row_that_is_too_large_for_the_heap_is_refused_before_it_is_read() {
+    AnyJournal source = emptied("jdbc");
+    postgres.sql(
+        "jdbc",
+        """
+        insert into snapshot (persistence_id, sequence_number, created, snapshot_ser_id,
+          snapshot_ser_manifest, snapshot_payload) values ('Cart|1', 1, 1, 1, repeat('x', %s), '')"""
+            .formatted(Runtime.getRuntime().maxMemory() / 16));
+
+    assertSays(
+        failureOf(source.migrationTo(newJournal(true)).finish()), "snapshot", "has a row of");
   }
 }

@@ -87,6 +87,9 @@ public final class MigrationRunner {
     try {
       // Now, and not only when the application has stopped.
       plan.expected().requireClosable(source);
+      if (source instanceof SqlJournal tables) {
+        tables.checkRowSizes();
+      }
       if (source instanceof TidemarkJournal && !plan.expected().projections().isEmpty()) {
         source.versions();
       }

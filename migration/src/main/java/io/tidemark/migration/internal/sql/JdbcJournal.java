@@ -144,6 +144,12 @@ public final class JdbcJournal extends SqlJournal {
   }
 
   @Override
+  public void checkRowSizes() {
+    super.checkRowSizes();
+    tags.checkRowSizes();
+  }
+
+  @Override
   PluginTable journal() {
     return journal;
   }

@@ -71,6 +71,12 @@ public record PluginTable(
     return update("delete from {table} where {persistenceId} = ?", id);
   }
 
+  void checkRowSizes() {
+    if (exists) {
+      database.checkRowSizes(name);
+    }
+  }
+
   void remove(String id) {
     if (exists) {
       database.update(removal(id));

@@ -9,6 +9,7 @@ import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -16,10 +17,15 @@ import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Connections to one database: as many as were in use at once. Thread-safe. */
 final class SqlDatabase {
   private static final int FETCH_ROWS = 200;
+
+  /** The most that the rows of one fetch may contain. Drivers need a multiple of it in the heap. */
+  private static final long FETCH_BYTES = Runtime.getRuntime().maxMemory() / 16;
+
   private static final int TIMEOUT_MS = 3_600_000;
 
   /** The SQL states for a missing table: of PostgreSQL, of the standard, and of H2. */
@@ -45,6 +51,7 @@ final class SqlDatabase {
   private final String setting;
   private final Address address;
   private final Deque<Connection> idle = new ConcurrentLinkedDeque<>();
+  private final AtomicLong largestRowBytes = new AtomicLong(1);
 
   /**
    * @param setting where the address is from. Errors name it, since a URL may have a password
@@ -90,6 +97,36 @@ final class SqlDatabase {
         && select("select 1 from " + rows, row -> true, parameters).first().isPresent();
   }
 
+  /**
+   * Lets PostgreSQL measure a table's largest row, because the driver loads whole rows before their
+   * size can be checked. Throws if that row is too large for the heap, and otherwise makes later
+   * queries fetch only as many rows at a time as fit. Does nothing in other databases.
+   */
+  void checkRowSizes(String table) {
+    String columns =
+        "pg_attribute where attrelid = to_regclass(?) and attnum > 0 and attlen < 0 and not attisdropped";
+    if (!isInCatalog(columns, table)) {
+      return;
+    }
+    List<String> lengths = new ArrayList<>();
+    select(
+            "select quote_ident(attname), atttypid = 'bytea'::regtype from " + columns,
+            row -> row.getString(1) + (row.getBoolean(2) ? "" : "::text"),
+            table)
+        .forEach(column -> lengths.add("coalesce(octet_length(%s), 0)::bigint".formatted(column)));
+    String size = String.join(" + ", lengths);
+    long largest =
+        select("select max(%s) from %s".formatted(size, table), row -> row.getLong(1))
+            .first()
+            .orElse(0L);
+    if (largest > FETCH_BYTES) {
+      throw MigrationErrors.ofSettings(
+          "The table %s has a row of %s bytes, but the limit is %s, a sixteenth of the heap. If the row is damaged, repair or delete it. Otherwise, run the migration with a larger heap",
+          table, largest, FETCH_BYTES);
+    }
+    largestRowBytes.accumulateAndGet(largest, Math::max);
+  }
+
   <T> ResultCursor<T> select(String sql, RowReader<T> reader, Object... parameters) {
     Connection connection = borrow();
     ResultSet rows =
@@ -97,7 +134,8 @@ final class SqlDatabase {
             connection,
             () -> {
               PreparedStatement statement = connection.prepareStatement(sql);
-              statement.setFetchSize(FETCH_ROWS);
+              statement.setFetchSize(
+                  (int) Math.min(FETCH_ROWS, FETCH_BYTES / largestRowBytes.get()));
               bind(statement, parameters);
               return statement.executeQuery();
             });

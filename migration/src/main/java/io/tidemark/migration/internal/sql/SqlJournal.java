@@ -63,6 +63,12 @@ public abstract class SqlJournal implements StoredJournal {
     return databases.computeIfAbsent(address, it -> new SqlDatabase(setting, it));
   }
 
+  /** Throws if a row would not fit into the heap. Scans each table once. */
+  public void checkRowSizes() {
+    Stream.concat(Stream.of(journal(), snapshots()), stateTables().stream())
+        .forEach(PluginTable::checkRowSizes);
+  }
+
   @Override
   public String name() {
     return journal().database().name() + "/" + journal().name();
