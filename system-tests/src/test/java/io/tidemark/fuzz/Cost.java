@@ -34,6 +34,16 @@ record Cost(long bytes, long nanos) {
                 .orElseThrow());
   }
 
+  /** What this work uses on the calling thread. */
+  static Cost ofRunning(Runnable work) {
+    long bytes = THREADS.getCurrentThreadAllocatedBytes();
+    long nanos = THREADS.getCurrentThreadCpuTime();
+    work.run();
+    return new Cost(
+        THREADS.getCurrentThreadAllocatedBytes() - bytes,
+        THREADS.getCurrentThreadCpuTime() - nanos);
+  }
+
   static Cost since(Map<Long, Cost> before) {
     long bytes = 0;
     long nanos = 0;

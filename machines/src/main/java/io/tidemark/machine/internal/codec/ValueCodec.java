@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JavaType;
 import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.machine.internal.codec.json.CallerValueLimits;
 import io.tidemark.machine.internal.codec.json.JsonFormatResolver;
 import io.tidemark.machine.internal.codec.json.JsonFormatRunner;
 import io.tidemark.machine.internal.codec.json.NeedsNewerVersionException;
@@ -264,8 +265,15 @@ public final class ValueCodec {
     return bound;
   }
 
-  private static Payload json(String name, Object value, JsonFormat format) throws IOException {
-    return new Payload(name, ByteBuffer.wrap(JsonFormatRunner.write(format, value)));
+  private Payload json(String name, Object value, JsonFormat format) throws IOException {
+    return new Payload(name, checked(ByteBuffer.wrap(JsonFormatRunner.write(format, value))));
+  }
+
+  private ByteBuffer checked(ByteBuffer json) {
+    if (isOfCallers) {
+      CallerValueLimits.checkDepth(json);
+    }
+    return json;
   }
 
   /**
@@ -305,7 +313,7 @@ public final class ValueCodec {
         name.isEmpty() && version.implied() != null
             ? version.implied()
             : version.cases().named(name).format();
-    return JsonFormatRunner.read(format, bytes);
+    return JsonFormatRunner.read(format, checked(bytes));
   }
 
   private Version versionOf(String suffix, ByteBuffer bytes) throws IOException {

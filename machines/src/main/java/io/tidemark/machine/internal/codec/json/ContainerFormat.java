@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JavaType;
 import io.tidemark.machine.internal.codec.schema.CodecException;
 import io.tidemark.machine.internal.codec.schema.ContainerType;
 import io.tidemark.machine.internal.codec.schema.ContainerTypes;
+import io.tidemark.machine.internal.codec.schema.HashCollisionLimit;
 import io.tidemark.machine.internal.codec.schema.JsonFormat;
 import io.tidemark.machine.internal.codec.schema.ScalarFormat;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
@@ -43,7 +44,10 @@ final class ContainerFormat implements JsonFormat {
   /** Null unless it is a map. */
   private final JsonFormat values;
 
-  ContainerFormat(JavaType type, Function<JavaType, JsonFormat> formats) {
+  private final boolean isOfCallers;
+
+  ContainerFormat(JavaType type, Function<JavaType, JsonFormat> formats, boolean isOfCallers) {
+    this.isOfCallers = isOfCallers;
     List<JavaType> parts = TypeIntrospection.partsOf(type);
     declared = type.getRawClass();
     allowed = ContainerTypes.within(declared);
@@ -69,6 +73,9 @@ final class ContainerFormat implements JsonFormat {
       out.writeFieldName(TAG + container.type().getSimpleName() + order);
     }
     Collection<?> elements = ContainerType.elementsOf(value);
+    if (isOfCallers) {
+      HashCollisionLimit.check(container.type(), elements);
+    }
     if (values != null && keys instanceof ScalarFormat names && hasPlainKeys(elements, names)) {
       out.writeStartObject();
       for (Object each : elements) {
@@ -243,6 +250,9 @@ final class ContainerFormat implements JsonFormat {
 
   @SuppressWarnings("unchecked") // A comparator that does not fit throws.
   private Object create(ContainerType container, Comparator<?> comparator, List<Object> elements) {
+    if (isOfCallers) {
+      HashCollisionLimit.check(container.type(), elements);
+    }
     Object value =
         container
             .create()

@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * A class that tells Jackson how to write it. Its declaration then proves nothing, so each value
  * makes a round trip.
  */
-record JacksonAnnotatedFormat(JavaType type) implements JsonFormat {
+record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements JsonFormat {
   /** It takes long to load, and few applications need it. */
   private static final class Mapper {
     static final ObjectMapper JSON =
@@ -40,6 +40,9 @@ record JacksonAnnotatedFormat(JavaType type) implements JsonFormat {
             .enable(com.fasterxml.jackson.databind.SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
             // It allows no class, so that the JSON cannot name one.
             .setPolymorphicTypeValidator(BasicPolymorphicTypeValidator.builder().build());
+
+    static final ObjectMapper OF_CALLERS =
+        JSON.copy().registerModule(CollisionCheckingDeserializer.module());
   }
 
   /** Whether the class has serializers of its own, or leaves out a field. */
@@ -93,9 +96,14 @@ record JacksonAnnotatedFormat(JavaType type) implements JsonFormat {
 
   /** The class has understood the JSON if it writes the same again. */
   private Object valueOf(byte[] json) throws IOException {
-    Object value = Mapper.JSON.readValue(json, type);
     Map<String, Integer> balance = new TreeMap<>();
     count(json, 1, balance);
+    ObjectMapper mapper = isOfCallers ? Mapper.OF_CALLERS : Mapper.JSON;
+    Object value;
+    try (JsonParser in = JsonFormatRunner.FACTORY.createParser(json)) {
+      in.setCodec(mapper);
+      value = mapper.readValue(in, type);
+    }
     count(bytesOf(value), -1, balance);
     balance.values().removeIf(it -> it == 0);
     if (!balance.isEmpty()) {
@@ -107,10 +115,12 @@ record JacksonAnnotatedFormat(JavaType type) implements JsonFormat {
   }
 
   /** Positions in arrays do not count, because a set may have another order in each JVM. */
-  private static void count(byte[] json, int sign, Map<String, Integer> balance)
-      throws IOException {
-    try (JsonParser in = Mapper.JSON.createParser(json)) {
+  private void count(byte[] json, int sign, Map<String, Integer> balance) throws IOException {
+    try (JsonParser in = JsonFormatRunner.FACTORY.createParser(json)) {
       while (in.nextToken() != null) {
+        if (isOfCallers && in.currentToken() == JsonToken.VALUE_NUMBER_FLOAT) {
+          CallerValueLimits.checkDecimal(in.getDecimalValue());
+        }
         if (in.currentToken() != JsonToken.FIELD_NAME) {
           balance.merge(
               Objects.toString(in.currentName(), "") + '=' + in.getText(), sign, Integer::sum);

@@ -108,17 +108,20 @@ public final class JsonFormatResolver {
 
   private JsonFormat create(JavaType type, boolean isCase) {
     Class<?> raw = TypeIntrospection.boxed(type.getRawClass());
-    if (ScalarFormat.ALL.containsKey(raw)) {
-      return ScalarFormat.ALL.get(raw);
+    // Only bytes that nodes have written may name any class, and are exempt from the limits.
+    boolean isOfCallers = ofObject != PolymorphicFormat.Others.ALL;
+    ScalarFormat scalar = ScalarFormat.ALL.get(raw);
+    if (scalar != null) {
+      return isOfCallers ? CallerValueLimits.applyTo(scalar) : scalar;
     } else if (raw.isEnum() || isCase && EnumConstants.isEnum(raw)) {
       return ofEnum(raw);
     } else if (!isCase && TypeIntrospection.isVague(raw)) {
       return cases(type, ofObject);
     } else if (!ContainerTypes.within(raw).isEmpty() && raw != Object.class) {
-      return new ContainerFormat(type, this::of);
+      return new ContainerFormat(type, this::of, isOfCallers);
     } else if (!TypeIntrospection.isOfLibrary(raw) && JacksonAnnotatedFormat.isChosenBy(raw)) {
       later.requireNoConversionIn(type);
-      return new JacksonAnnotatedFormat(type);
+      return new JacksonAnnotatedFormat(type, isOfCallers);
     } else if (!isCase
         && (EnumConstants.isEnum(raw) || !TypeIntrospection.casesOf(raw).equals(List.of(raw)))) {
       // An enum of Scala keeps its format when it gets its first case with parameters.

@@ -1,14 +1,20 @@
 package io.tidemark.machine.internal.codec.json;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonFactoryBuilder;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.util.ByteArrayBuilder;
+import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
+import io.tidemark.machine.internal.codec.schema.CodecException;
 import io.tidemark.machine.internal.codec.schema.JsonFormat;
 import io.tidemark.machine.internal.codec.schema.StructuralEquality;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.Reader;
 import java.nio.ByteBuffer;
 
 /**
@@ -16,12 +22,17 @@ import java.nio.ByteBuffer;
  * each thread keeps one of each.
  */
 public final class JsonFormatRunner {
-  /** All that was written must be readable, and the keys of maps are the application's data. */
+  /**
+   * Reads strings and names of any length, because everything that was written must be readable.
+   * Its parsers keep no table of field names: the keys of maps come from callers, who could fill
+   * that table with long or colliding names.
+   */
   public static final JsonFactory FACTORY =
       new JsonFactoryBuilder()
           .rootValueSeparator((String) null)
           .disable(JsonFactory.Feature.CHARSET_DETECTION)
           .disable(JsonFactory.Feature.FAIL_ON_SYMBOL_HASH_OVERFLOW)
+          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
           .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
           .streamReadConstraints(
               StreamReadConstraints.builder()
@@ -72,8 +83,11 @@ public final class JsonFormatRunner {
 
   /** Throws unless the bytes are exactly one value. It does not change their position. */
   public static Object read(JsonFormat format, ByteBuffer json) throws IOException {
+    if (json.remaining() >= REUSED_BYTES) {
+      return readLarge(format, json);
+    }
     JsonFormatRunner idle = OF_THREAD.get();
-    ReusableJsonParser in = idle.parser == null ? new ReusableJsonParser(FACTORY) : idle.parser;
+    ReusableJsonParser in = idle.parser == null ? newReusableParser() : idle.parser;
     idle.parser = null;
     boolean isReusable = false;
     try {
@@ -86,6 +100,28 @@ public final class JsonFormatRunner {
       } else {
         in.close();
       }
+    }
+  }
+
+  /**
+   * Jackson's fastest parser needs a table of field names. With a factory of its own, the table is
+   * discarded together with the parser, and so stays small.
+   */
+  private static ReusableJsonParser newReusableParser() throws IOException {
+    return new ReusableJsonParser(
+        FACTORY.rebuild().enable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build());
+  }
+
+  private static Object readLarge(JsonFormat format, ByteBuffer json) throws IOException {
+    Reader text =
+        new InputStreamReader(
+            new ByteBufferBackedInputStream(json.duplicate()), UTF_8.newDecoder());
+    try (JsonParser in = FACTORY.createParser(text)) {
+      Object value = in.nextToken() == null ? null : format.read(in);
+      if (value == null || in.nextToken() != null) {
+        throw new CodecException("the bytes are not one value of JSON");
+      }
+      return value;
     }
   }
 

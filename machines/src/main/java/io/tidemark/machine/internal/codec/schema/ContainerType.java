@@ -63,6 +63,10 @@ public record ContainerType(Class<?> type, Order order, Function<Content, Object
     }
   }
 
+  static boolean isSet(Object value) {
+    return value instanceof Set || value instanceof scala.collection.Set;
+  }
+
   static boolean isMap(Class<?> type) {
     return Map.class.isAssignableFrom(type) || scala.collection.Map.class.isAssignableFrom(type);
   }

@@ -9,9 +9,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.Spliterator;
-import java.util.stream.Stream;
 
 /**
  * Compares values by their fields. The application's {@code equals} may be missing, and ignores the
@@ -29,19 +27,6 @@ public enum StructuralEquality {
 
   /** Collections must have the same classes, too. */
   CLASSES;
-
-  /** Protocol Buffers cache sizes and texts in ordinary fields, and have an exact equals. */
-  private static final ClassValue<Boolean> OPAQUE =
-      new ClassValue<>() {
-        @Override
-        protected Boolean computeValue(Class<?> type) {
-          return TypeIntrospection.isOfLibrary(type)
-              || EnumConstants.isEnum(type)
-              || Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass)
-                  .anyMatch(it -> it.getName().contains(".protobuf"))
-              || !TypeIntrospection.fieldsOf(type).stream().allMatch(Field::trySetAccessible);
-        }
-      };
 
   /** Whether both have the same {@link #CONTENT}. */
   public static boolean same(Object one, Object other) {
@@ -84,7 +69,7 @@ public enum StructuralEquality {
     if (elements != null) {
       return (isSameClass || this != CLASSES) && matchContainers(one, elements, other);
     }
-    if (OPAQUE.get(type)) {
+    if (StructuralHash.isOpaque(type)) {
       return one.equals(other);
     }
     return isSameClass && matchFields(TypeIntrospection.fieldsOf(type), one, other);
@@ -105,7 +90,7 @@ public enum StructuralEquality {
     if (others == null
         || elements.size() != others.size()
         || isMap != ContainerType.isMap(other.getClass())
-        || isSet(one) != isSet(other)) {
+        || ContainerType.isSet(one) != ContainerType.isSet(other)) {
       return false;
     }
     boolean isOrdered = keepsOrder(one) && keepsOrder(other);
@@ -113,9 +98,12 @@ public enum StructuralEquality {
       return false;
     }
     Iterator<?> next = others.iterator();
-    for (Object each : elements) {
-      if (!matchElements(each, next.next(), isMap)) {
-        return !isOrdered && matchInAnyOrder(elements, others, isMap);
+    for (Iterator<?> own = elements.iterator(); own.hasNext(); ) {
+      Object each = own.next();
+      Object counterpart = next.next();
+      if (!matchElements(each, counterpart, isMap)) {
+        // Comparing the earlier elements again would double the time at each level of nesting.
+        return !isOrdered && matchInAnyOrder(restOf(each, own), restOf(counterpart, next), isMap);
       }
     }
     return true;
@@ -130,12 +118,9 @@ public enum StructuralEquality {
         : first.getClass() == second.getClass();
   }
 
-  private static boolean isSet(Object value) {
-    return value instanceof Set || value instanceof scala.collection.Set;
-  }
-
   private boolean keepsOrder(Object value) {
-    if (this == ANY_ORDER && (isSet(value) || ContainerType.isMap(value.getClass()))) {
+    if (this == ANY_ORDER
+        && (ContainerType.isSet(value) || ContainerType.isMap(value.getClass()))) {
       return false;
     }
     // Only for a copy, because the codec itself returns each Set.of as such a view.
@@ -146,7 +131,7 @@ public enum StructuralEquality {
     return container != null
         ? container.order() != ContainerType.Order.NONE
         : ContainerType.comparatorOf(value) != null
-            || !isSet(value) && !ContainerType.isMap(value.getClass());
+            || !ContainerType.isSet(value) && !ContainerType.isMap(value.getClass());
   }
 
   private boolean matchElements(Object one, Object other, boolean isMap) {
@@ -159,41 +144,33 @@ public enum StructuralEquality {
     return isMap ? ((Map.Entry<?, ?>) element).getKey() : element;
   }
 
-  private boolean matchInAnyOrder(Collection<?> elements, Collection<?> others, boolean isMap) {
-    Map<Integer, List<Object>> left = new HashMap<>();
+  private static List<Object> restOf(Object first, Iterator<?> following) {
+    List<Object> rest = new ArrayList<>();
+    rest.add(first);
+    following.forEachRemaining(rest::add);
+    return rest;
+  }
+
+  /** The first elements of the two lists are known to differ, and are not compared again. */
+  private boolean matchInAnyOrder(List<?> elements, List<?> others, boolean isMap) {
+    Map<Long, List<Object>> left = new HashMap<>();
     for (Object each : others) {
-      left.computeIfAbsent(hashOf(keyOf(each, isMap)), it -> new ArrayList<>(1)).add(each);
+      left.computeIfAbsent(StructuralHash.ofElement(each, isMap), it -> new ArrayList<>(1))
+          .add(each);
     }
     for (Object each : elements) {
-      List<Object> similar = left.getOrDefault(hashOf(keyOf(each, isMap)), List.of());
-      int at = 0;
-      while (at < similar.size() && !matchElements(each, similar.get(at), isMap)) {
-        at++;
+      List<Object> similar = left.getOrDefault(StructuralHash.ofElement(each, isMap), List.of());
+      int at = similar.size() - 1;
+      while (at >= 0
+          && ((each == elements.get(0) && similar.get(at) == others.get(0))
+              || !matchElements(each, similar.get(at), isMap))) {
+        at--;
       }
-      if (at == similar.size()) {
+      if (at < 0) {
         return false;
       }
       similar.remove(at);
     }
     return true;
-  }
-
-  /** Equal for values that match, also if they have arrays, or no hash code of their own. */
-  private static int hashOf(Object value) {
-    if (value == null) {
-      return 0;
-    }
-    Collection<?> elements = ContainerType.elementsOf(value);
-    if (elements != null) {
-      return elements.stream()
-          .mapToInt(it -> hashOf(keyOf(it, ContainerType.isMap(value.getClass()))))
-          .sum();
-    }
-    Class<?> type = TypeIntrospection.classOf(value);
-    return OPAQUE.get(type)
-        ? value.hashCode()
-        : TypeIntrospection.fieldsOf(type).stream()
-            .mapToInt(it -> hashOf(TypeIntrospection.get(it, value)))
-            .reduce(1, (sum, it) -> 31 * sum + it);
   }
 }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import io.tidemark.machine.internal.codec.schema.CodecException;
 import io.tidemark.machine.internal.codec.schema.JsonFormat;
@@ -101,7 +102,12 @@ class JsonFormatRunnerTest {
   }
 
   private static Object readNew(JsonFormat format, byte[] json) {
-    try (JsonParser in = JsonFormatRunner.FACTORY.createParser(json)) {
+    try (JsonParser in =
+        JsonFormatRunner.FACTORY
+            .rebuild()
+            .enable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+            .build()
+            .createParser(json)) {
       Object value = in.nextToken() == null ? null : format.read(in);
       return in.nextToken() == null ? value : null;
     } catch (IOException | CodecException e) {

@@ -1,0 +1,90 @@
+package io.tidemark.machine.internal.codec.json;
+
+import io.tidemark.machine.internal.codec.schema.CodecException;
+import io.tidemark.machine.internal.codec.schema.ScalarFormat;
+import java.math.BigDecimal;
+import java.nio.ByteBuffer;
+import java.util.Locale;
+
+/**
+ * Limits the nesting and the numbers in commands, queries and messages, so that a few bytes from a
+ * client cannot occupy a partition's thread. The limits also apply when such a value is written, so
+ * a timer cannot store a command that would be rejected when it fires. They do not apply to states
+ * and events, which the application's own code creates.
+ */
+public final class CallerValueLimits {
+  /** Each level takes stack, and each nested set hashes everything inside of it once more. */
+  private static final int MAX_DEPTH = 100;
+
+  /** Adding 1 to the short number 1e999999999 would compute a billion digits. */
+  private static final int MAX_DIGITS = 1_000;
+
+  /** The JDK caches the locales that it has parsed. */
+  private static final int MAX_LANGUAGE_TAG_LENGTH = 255;
+
+  private CallerValueLimits() {}
+
+  /** Throws if arrays and objects are nested too deeply. The JSON need not be valid. */
+  public static void checkDepth(ByteBuffer json) {
+    if (json.remaining() <= MAX_DEPTH) {
+      return;
+    }
+    int depth = 0;
+    boolean isInString = false;
+    for (int at = json.position(); at < json.limit(); at++) {
+      byte next = json.get(at);
+      if (next == '"') {
+        isInString = !isInString;
+      } else if (isInString) {
+        at += next == '\\' ? 1 : 0;
+      } else if (next == ']' || next == '}') {
+        depth--;
+      } else if ((next == '[' || next == '{') && ++depth > MAX_DEPTH) {
+        throw new CodecException(
+            "its JSON is nested more than %s levels deep; use a flatter structure", MAX_DEPTH);
+      }
+    }
+  }
+
+  /** Adds the limits to the format, if its type needs any. */
+  static ScalarFormat applyTo(ScalarFormat format) {
+    Class<?> type = format.type();
+    if (type == Locale.class) {
+      return new ScalarFormat(
+          type,
+          format.token(),
+          format.print().andThen(CallerValueLimits::checkLanguageTag),
+          format.parse().compose(CallerValueLimits::checkLanguageTag));
+    }
+    return type == BigDecimal.class || type == scala.math.BigDecimal.class
+        ? new ScalarFormat(
+            type,
+            format.token(),
+            format.print().compose(CallerValueLimits::checkDecimal),
+            format.parse().andThen(CallerValueLimits::checkDecimal))
+        : format;
+  }
+
+  private static String checkLanguageTag(String tag) {
+    if (tag.length() > MAX_LANGUAGE_TAG_LENGTH) {
+      throw new CodecException(
+          "a locale has %s characters, but the limit is %s", tag.length(), MAX_LANGUAGE_TAG_LENGTH);
+    }
+    return tag;
+  }
+
+  static Object checkDecimal(Object number) {
+    long digits = 0;
+    if (number instanceof BigDecimal decimal) {
+      digits = Math.abs((long) decimal.scale());
+    } else if (number instanceof scala.math.BigDecimal decimal) {
+      digits = Math.max(Math.abs((long) decimal.scale()), decimal.mc().getPrecision());
+    }
+    if (digits > MAX_DIGITS) {
+      throw new CodecException(
+          "the decimal %.40s has a scale or precision of %s digits, but the limit is %s; round it",
+          number, digits, MAX_DIGITS);
+    }
+    return number;
+  }
+}

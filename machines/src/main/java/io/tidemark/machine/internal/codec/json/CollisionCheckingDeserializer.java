@@ -1,0 +1,116 @@
+package io.tidemark.machine.internal.codec.json;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.deser.std.CollectionDeserializer;
+import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
+import com.fasterxml.jackson.databind.deser.std.MapDeserializer;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.type.CollectionType;
+import com.fasterxml.jackson.databind.type.MapType;
+import io.tidemark.machine.internal.codec.schema.HashCollisionLimit;
+import java.io.IOException;
+import java.util.AbstractMap;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Applies the {@link HashCollisionLimit} to the Java sets and maps that Jackson builds for a class
+ * with Jackson annotations. It lets Jackson read the elements into a list, checks them, and only
+ * then fills the real collection.
+ */
+final class CollisionCheckingDeserializer extends DelegatingDeserializer {
+  private static final long serialVersionUID = 1L;
+
+  private CollisionCheckingDeserializer(JsonDeserializer<?> standard) {
+    super(standard);
+  }
+
+  static SimpleModule module() {
+    return new SimpleModule("collision-limit").setDeserializerModifier(new Installer());
+  }
+
+  @Override
+  protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> standard) {
+    return new CollisionCheckingDeserializer(standard);
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // Each instantiator creates what its deserializer fills.
+  public Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
+    if (_delegatee instanceof CollectionDeserializer sets
+        && sets.getValueInstantiator().canCreateUsingDefault()) {
+      Collection<Object> elements = sets.deserialize(in, context, new ArrayList<>());
+      var set = (Collection<Object>) sets.getValueInstantiator().createUsingDefault(context);
+      HashCollisionLimit.check(set.getClass(), elements);
+      set.addAll(elements);
+      return set;
+    }
+    if (_delegatee instanceof MapDeserializer maps
+        && maps.getValueInstantiator().canCreateUsingDefault()) {
+      EntryCollector collector = new EntryCollector();
+      maps.deserialize(in, context, collector);
+      var map = (Map<Object, Object>) maps.getValueInstantiator().createUsingDefault(context);
+      HashCollisionLimit.check(map.getClass(), collector.entries);
+      collector.entries.forEach(entry -> map.put(entry.getKey(), entry.getValue()));
+      return map;
+    }
+    return super.deserialize(in, context);
+  }
+
+  /** Records the entries without hashing their keys. */
+  private static final class EntryCollector extends AbstractMap<Object, Object> {
+    private final List<Map.Entry<Object, Object>> entries = new ArrayList<>();
+
+    @Override
+    public Object get(Object key) {
+      // Jackson asks for an earlier value to merge with.
+      return null;
+    }
+
+    @Override
+    public Object put(Object key, Object value) {
+      entries.add(new SimpleEntry<>(key, value));
+      return null;
+    }
+
+    @Override
+    public Set<Map.Entry<Object, Object>> entrySet() {
+      return new LinkedHashSet<>(entries);
+    }
+  }
+
+  private static final class Installer extends BeanDeserializerModifier {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    public JsonDeserializer<?> modifyCollectionDeserializer(
+        DeserializationConfig config,
+        CollectionType type,
+        BeanDescription bean,
+        JsonDeserializer<?> standard) {
+      return type.isTypeOrSubTypeOf(Set.class)
+          ? new CollisionCheckingDeserializer(standard)
+          : standard;
+    }
+
+    @Override
+    public JsonDeserializer<?> modifyMapDeserializer(
+        DeserializationConfig config,
+        MapType type,
+        BeanDescription bean,
+        JsonDeserializer<?> standard) {
+      return type.getKeyType().hasRawClass(String.class)
+          ? standard
+          : new CollisionCheckingDeserializer(standard);
+    }
+  }
+}

@@ -1,0 +1,184 @@
+package io.tidemark.machine.internal.codec.schema;
+
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.UUID;
+import java.util.function.ToIntFunction;
+import org.pcollections.PBag;
+import scala.collection.immutable.ListMap;
+import scala.collection.immutable.ListSet;
+import scala.runtime.Statics;
+
+/**
+ * Rejects a caller's set or map before it is built, if building it would take more than linear
+ * time. A hash table compares each key with all keys that have the same hash code, and a caller can
+ * easily choose thousands of such keys.
+ *
+ * <p>Invariant: no key shares its hash code with more than a fixed number of keys. If colliding
+ * keys contain sets or maps with collisions of their own, the numbers are multiplied, because
+ * comparing two sets looks up each element of one in the other.
+ */
+public final class HashCollisionLimit {
+  private static final int MAX_COLLISIONS = 128;
+
+  /**
+   * The JDK's hash tables keep colliding keys in a search tree if all have one of these classes.
+   */
+  private static final Set<Class<?>> COMPARABLE =
+      Set.of(String.class, Integer.class, Long.class, Double.class, UUID.class);
+
+  private HashCollisionLimit() {}
+
+  /**
+   * @param container the class of the collection or map that is to be built
+   * @param elements for a map, its entries
+   */
+  public static void check(Class<?> container, Collection<?> elements) {
+    if (ContainerType.isMap(container)) {
+      elements.forEach(entry -> checkEntry((Map.Entry<?, ?>) entry));
+    }
+    Collection<?> stored =
+        PBag.class.isAssignableFrom(container) ? withoutRepetitions(elements) : elements;
+    for (List<Object> group : collisionsIn(container, stored)) {
+      if (group.size() > MAX_COLLISIONS || group.size() * highestCost(group) > MAX_COLLISIONS) {
+        throw new CodecException(
+            "a %s would compare each of its keys with over %s others, because %s; use a list or a sorted collection",
+            container.getSimpleName(),
+            MAX_COLLISIONS,
+            isLinkedList(container) ? "it is a linked list" : "their hash codes collide");
+      }
+    }
+  }
+
+  /** Comparing a chain of such entries takes exponential time, even without a collision. */
+  private static void checkEntry(Map.Entry<?, ?> entry) {
+    if (entry.getValue() == null && costOf(entry) > MAX_COLLISIONS) {
+      throw new CodecException(
+          "a map has a null value whose key is too expensive to compare; use a simpler key");
+    }
+  }
+
+  /** A bag lists the repetitions of an element together, and stores them under one key. */
+  private static List<Object> withoutRepetitions(Collection<?> bag) {
+    List<Object> keys = new ArrayList<>();
+    Object previous = null;
+    for (Object element : bag) {
+      if (keys.isEmpty()
+          || Objects.hashCode(element) != Objects.hashCode(previous)
+          || costOf(element) > 1
+          || !Objects.equals(element, previous)) {
+        keys.add(element);
+      }
+      previous = element;
+    }
+    return keys;
+  }
+
+  private static boolean isLinkedList(Class<?> container) {
+    return container == ListSet.class || container == ListMap.class;
+  }
+
+  private static boolean comparesKeysForEquality(Class<?> container) {
+    return (ContainerType.isMap(container)
+            || Set.class.isAssignableFrom(container)
+            || PBag.class.isAssignableFrom(container)
+            || scala.collection.Set.class.isAssignableFrom(container))
+        && !SortedSet.class.isAssignableFrom(container)
+        && !SortedMap.class.isAssignableFrom(container)
+        && !scala.collection.SortedOps.class.isAssignableFrom(container);
+  }
+
+  /** The groups of keys that the container can only tell apart by calling {@code equals}. */
+  private static List<List<Object>> collisionsIn(Class<?> container, Collection<?> elements) {
+    if (elements.size() < 2 || !comparesKeysForEquality(container)) {
+      return List.of();
+    }
+    List<Object> keys = keysOf(container, elements);
+    if (isLinkedList(container)) {
+      return List.of(keys);
+    }
+    if (container.getPackageName().equals("java.util") && areComparable(keys)) {
+      return List.of();
+    }
+    List<List<Object>> groups = new ArrayList<>();
+    addGroups(keys, Objects::hashCode, groups);
+    if (container.getName().startsWith("scala.")) {
+      // Scala hashes numbers differently, and its maps are built from one of the JDK's maps.
+      addGroups(keys, Statics::anyHash, groups);
+    }
+    return groups;
+  }
+
+  private static List<Object> keysOf(Class<?> container, Collection<?> elements) {
+    boolean isMap = ContainerType.isMap(container);
+    List<Object> keys = new ArrayList<>(elements.size());
+    elements.forEach(it -> keys.add(isMap ? ((Map.Entry<?, ?>) it).getKey() : it));
+    return keys;
+  }
+
+  private static boolean areComparable(List<Object> keys) {
+    Object first = keys.get(0);
+    return first != null
+        && COMPARABLE.contains(first.getClass())
+        && keys.stream().allMatch(first.getClass()::isInstance);
+  }
+
+  private static void addGroups(
+      List<Object> keys, ToIntFunction<Object> hash, List<List<Object>> groups) {
+    // Each entry has a hash code in its upper half, and the key's index in its lower half.
+    long[] sorted = new long[keys.size()];
+    Arrays.setAll(sorted, i -> ((long) hash.applyAsInt(keys.get(i)) << Integer.SIZE) | i);
+    Arrays.sort(sorted);
+    int from = 0;
+    for (int to = 1; to <= sorted.length; to++) {
+      if (to == sorted.length || (sorted[to] >> Integer.SIZE) != (sorted[from] >> Integer.SIZE)) {
+        if (to - from > 1) {
+          groups.add(Arrays.stream(sorted, from, to).mapToObj(it -> keys.get((int) it)).toList());
+        }
+        from = to;
+      }
+    }
+  }
+
+  private static long highestCost(Collection<?> values) {
+    long highest = 1;
+    for (Object value : values) {
+      highest = Math.max(highest, costOf(value));
+    }
+    return Math.min(highest, MAX_COLLISIONS + 1);
+  }
+
+  /** How often one call of the value's {@code equals} may visit the same part of the value. */
+  private static long costOf(Object value) {
+    if (value == null || ScalarFormat.ALL.containsKey(value.getClass())) {
+      return 1;
+    }
+    if (value instanceof Map.Entry<?, ?> entry) {
+      // The equals method of a map looks up a key twice if its value is null.
+      return entry.getValue() == null
+          ? 2 * costOf(entry.getKey())
+          : Math.max(costOf(entry.getKey()), costOf(entry.getValue()));
+    }
+    Class<?> type = TypeIntrospection.classOf(value);
+    Collection<?> elements = ContainerType.elementsOf(value);
+    if (elements != null) {
+      return highestCost(elements)
+          * collisionsIn(type, elements).stream().mapToInt(List::size).max().orElse(1);
+    }
+    long highest = 1;
+    if (!StructuralHash.isOpaque(type)) {
+      for (Field field : TypeIntrospection.fieldsOf(type)) {
+        highest = Math.max(highest, costOf(TypeIntrospection.get(field, value)));
+      }
+    }
+    return highest;
+  }
+}

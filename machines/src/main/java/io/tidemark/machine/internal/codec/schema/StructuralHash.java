@@ -1,0 +1,106 @@
+package io.tidemark.machine.internal.codec.schema;
+
+import java.lang.reflect.Field;
+import java.net.URI;
+import java.util.Collection;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.pcollections.PBag;
+
+/**
+ * Hashes a value by its content, so that {@code StructuralEquality} can pair the elements of two
+ * sets in linear time. The values' own hash codes are not suitable, because some classes have none,
+ * and a caller can make the others collide.
+ */
+final class StructuralHash {
+  /** Keeps callers from computing collisions. It never affects the result of a comparison. */
+  private static final long SALT = UUID.randomUUID().getLeastSignificantBits();
+
+  /** Protocol Buffers cache sizes and texts in ordinary fields, and have an exact equals. */
+  private static final ClassValue<Boolean> OPAQUE =
+      new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+          return TypeIntrospection.isOfLibrary(type)
+              || EnumConstants.isEnum(type)
+              || Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass)
+                  .anyMatch(it -> it.getName().contains(".protobuf"))
+              || !TypeIntrospection.fieldsOf(type).stream().allMatch(Field::trySetAccessible);
+        }
+      };
+
+  private StructuralHash() {}
+
+  /** Whether values of the class are compared with equals, and not by their fields. */
+  static boolean isOpaque(Class<?> type) {
+    return OPAQUE.get(type);
+  }
+
+  static long of(Object value) {
+    if (value == null) {
+      return SALT;
+    }
+    if (value instanceof Long || value instanceof Integer) {
+      return mix(value.getClass().hashCode(), ((Number) value).longValue());
+    }
+    Class<?> type = TypeIntrospection.classOf(value);
+    long hash = type.hashCode();
+    ScalarFormat scalar = ScalarFormat.ALL.get(type);
+    if (scalar != null) {
+      return textOf(value, scalar).chars().asLongStream().reduce(hash, StructuralHash::mix);
+    }
+    Collection<?> elements = ContainerType.elementsOf(value);
+    if (elements != null) {
+      return ofContainer(value, elements);
+    }
+    if (isOpaque(type)) {
+      return value.hashCode();
+    }
+    for (Field field : TypeIntrospection.fieldsOf(type)) {
+      hash = mix(hash, of(TypeIntrospection.get(field, value)));
+    }
+    return hash;
+  }
+
+  static long ofElement(Object element, boolean isMap) {
+    return isMap && element instanceof Map.Entry<?, ?> entry
+        ? mix(of(entry.getKey()), of(entry.getValue()))
+        : of(element);
+  }
+
+  private static long ofContainer(Object container, Collection<?> elements) {
+    boolean isMap = ContainerType.isMap(container.getClass());
+    boolean isUnordered = isMap || ContainerType.isSet(container) || container instanceof PBag;
+    long hash = isMap ? 1 : isUnordered ? 2 : 3;
+    for (Object element : elements) {
+      long next = ofElement(element, isMap);
+      hash = isUnordered ? hash + mix(0, next) : mix(hash, next);
+    }
+    return hash;
+  }
+
+  private static String textOf(Object value, ScalarFormat scalar) {
+    if (value instanceof URI) {
+      // Equal URIs may differ in the case of some parts.
+      return value.toString().toLowerCase(Locale.ROOT) + value.hashCode();
+    }
+    try {
+      return value instanceof Number ? value.toString() : scalar.print().apply(value);
+    } catch (RuntimeException hasNoExactText) {
+      return "";
+    }
+  }
+
+  private static long mix(long hash, long next) {
+    return scramble(scramble(hash) + next);
+  }
+
+  private static long scramble(long bits) {
+    long salted = bits ^ SALT;
+    long factor = 0x9e3779b97f4a7c15L;
+    return Math.multiplyHigh(salted, factor) ^ (salted * factor);
+  }
+}
