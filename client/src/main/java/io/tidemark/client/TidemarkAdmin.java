@@ -3,6 +3,7 @@ package io.tidemark.client;
 import static java.util.Objects.requireNonNull;
 
 import akka.Done;
+import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
@@ -257,7 +258,7 @@ public final class TidemarkAdmin {
 
   /**
    * Removes a broker from the cluster's metadata. The broker must have stopped and must have no
-   * replicas, so call {@link #drainBroker} first.
+   * replicas, so call {@link #drainBroker} first. Removing a broker that is not registered succeeds.
    */
   public CompletionStage<Done> unregisterBroker(int brokerId) {
     return pool.deliver(change(null, new UnregisterBroker(brokerId)));
@@ -343,7 +344,7 @@ public final class TidemarkAdmin {
   /**
    * Deletes a partition's records below an offset (KIP-107). When the stage completes, the leader's
    * log starts there. The followers do the same soon after. Disk space is freed in whole segments.
-   * Fails with {@link OffsetOutOfRangeException} when the offset is above the high watermark.
+   * Fails with {@link OffsetOutOfRangeException} when the offset is above the high watermark, and with {@link ReadException} when the partition does not exist or its leader does not answer.
    *
    * @param offset the first record that stays; −1 deletes all committed records
    * @return the first offset of the leader's log, which may be higher than the one asked for
@@ -419,6 +420,8 @@ public final class TidemarkAdmin {
     CompletionStage<ControllerAnswered> answer =
         metadata
             .lookUp(null)
+            .exceptionallyCompose(
+                failure -> CompletableFuture.failedFuture(notSent(failure, brokerId)))
             .thenCompose(
                 cluster ->
                     nodes.ask(
@@ -449,19 +452,39 @@ public final class TidemarkAdmin {
             });
   }
 
+  /** Reports a failed lookup of the controller as the exception that voter changes promise. */
+  private static Throwable notSent(Throwable failure, int brokerId) {
+    return FailureCauses.cause(failure) instanceof TopicException lookup
+        ? new VoterException(
+            lookup.error(),
+            brokerId,
+            "the change was not sent, because looking up the controller failed with "
+                + lookup.getMessage())
+        : failure;
+  }
+
   /**
-   * Asks a broker for the state of its replica of a partition. Fails if the broker has no such
-   * replica or does not answer within 3 seconds.
+   * Asks a broker for the state of its replica of a partition. Fails if the given description lists
+   * no such replica, or if the broker does not answer within 3 seconds.
    *
    * @param topic the result of {@link #describeTopic}, which supplies the broker's address
    */
   public CompletionStage<ReplicaDescription> describeReplica(
       TopicDescription topic, int partition, int broker) {
     String address = topic.brokers().get(broker);
-    if (partition < 0 || address == null) {
+    if (partition < 0 || partition >= topic.partitions().size() || address == null) {
       ErrorCode error = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       String reason = "partition %s or broker %s does not exist".formatted(partition, broker);
       return CompletableFuture.failedFuture(new TopicException(error, topic.topic(), reason));
+    }
+    // Otherwise the request could time out, as if the broker were unreachable.
+    List<Integer> replicas = topic.partitions().get(partition).replicas();
+    if (!replicas.contains(broker)) {
+      String reason =
+          "broker %s has no replica of partition %s; ask one of the brokers %s"
+              .formatted(broker, partition, replicas);
+      return CompletableFuture.failedFuture(
+          new TopicException(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic.topic(), reason));
     }
     PartitionId id = new PartitionId(topic.topicId(), partition);
     return pool.deliver(

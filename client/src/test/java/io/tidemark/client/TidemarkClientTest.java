@@ -479,4 +479,35 @@ class TidemarkClientTest {
       own.shutdownTestKit();
     }
   }
+
+  @Test
+  void a_voter_change_fails_with_a_voter_exception_if_the_controller_cannot_be_looked_up() {
+    broker.notReady.set(Integer.MAX_VALUE);
+
+    VoterException failure = failureOf(VoterException.class, client.admin().addVoter(2));
+
+    assertThat(failure).hasMessageContaining("the change was not sent");
+  }
+
+  @Test
+  void describing_a_replica_that_the_topic_does_not_have_fails_without_asking_the_broker()
+      throws Exception {
+    TopicDescription found = get(client.describeTopic(TOPIC));
+    TopicDescription topic =
+        new Results.Topic(
+            TOPIC,
+            found.topicId(),
+            found.partitions(),
+            Map.of(1, broker.address(), 2, broker.address()),
+            List.of(1, 2),
+            1);
+
+    for (var answer :
+        List.of(
+            client.admin().describeReplica(topic, 99, 1),
+            client.admin().describeReplica(topic, 0, 2))) {
+      assertThat(failureOf(TopicException.class, answer).error())
+          .isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    }
+  }
 }
