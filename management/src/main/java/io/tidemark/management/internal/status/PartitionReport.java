@@ -22,7 +22,8 @@ public record PartitionReport(
     int leaderEpoch,
     List<Replica> replicas,
     List<ClusterHistoryEvent> events) {
-  private static final int MAX_EVENTS = 20;
+  /** Truncations do not count, so that a flapping ISR cannot push them out of the report. */
+  private static final int MAX_CHANGES = 20;
 
   /**
    * One replica. Its offsets are −1 if it did not answer, and its lag is −1 if unknown.
@@ -61,7 +62,8 @@ public record PartitionReport(
     Described leader =
         answers.getOrDefault(row.leader(), Described.offline(id, row.leader(), null));
     List<Replica> replicas = new ArrayList<>();
-    List<ClusterHistoryEvent> events = new ArrayList<>(changes);
+    List<ClusterHistoryEvent> events =
+        new ArrayList<>(changes.stream().limit(MAX_CHANGES).toList());
     for (PartitionRow.Replica replica : row.replicas()) {
       Described log =
           answers.getOrDefault(replica.node(), Described.offline(id, replica.node(), null));
@@ -72,12 +74,7 @@ public record PartitionReport(
     }
     events.sort(Comparator.comparingLong(ClusterHistoryEvent::timeMs).reversed());
     return new PartitionReport(
-        row.topic(),
-        row.partition(),
-        row.leader(),
-        row.epoch(),
-        replicas,
-        events.stream().limit(MAX_EVENTS).toList());
+        row.topic(), row.partition(), row.leader(), row.epoch(), replicas, List.copyOf(events));
   }
 
   /** The lag comes from the leader, because a follower's own log may end with diverged records. */

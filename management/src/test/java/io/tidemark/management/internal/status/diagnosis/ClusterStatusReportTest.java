@@ -27,6 +27,8 @@ import io.tidemark.internal.replica.ArchiveStatus;
 import io.tidemark.internal.replica.ReplicaStatus;
 import io.tidemark.internal.replica.compaction.CompactionStatus;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.wire.ReplicaMessage;
+import io.tidemark.internal.wire.ReplicationDetails;
 import io.tidemark.machine.internal.core.MachinesStatus;
 import io.tidemark.machine.internal.core.messaging.MessagesStatus;
 import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
@@ -42,12 +44,14 @@ import io.tidemark.management.internal.status.NodeObservation;
 import io.tidemark.management.internal.status.NodeObservation.Contact;
 import io.tidemark.management.internal.status.NodeReport;
 import io.tidemark.management.internal.status.NodeReport.Disk;
+import io.tidemark.management.internal.status.PartitionReport;
 import io.tidemark.management.internal.status.Severity;
 import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -524,5 +528,23 @@ class ClusterStatusReportTest {
     assertThat(history.events(view(), List.of()))
         .extracting(ClusterHistoryEvent::text)
         .containsExactly("Node 2 became the leader of partition 0 of topic 'orders'");
+  }
+
+  @Test
+  void many_later_isr_changes_do_not_hide_a_truncation_from_the_report_of_its_partition() {
+    var truncation = new ReplicationDetails.Truncation(60_000, "Node 3 truncated offset 7");
+    var details = new ReplicationDetails(List.of(), List.of(), List.of(truncation));
+    var replica =
+        new ReplicaMessage.Described(ORDERS, 3, false, 1, 1, 0, 100, 100, 1, 0, null, 0, details);
+    var change = new ClusterHistoryEvent(NOW_MS, Severity.WARNING, "Node 3 left the ISR");
+
+    PartitionReport report =
+        PartitionReport.of(
+            view(), ORDERS, Map.of(3, replica), Collections.nCopies(50, change), NOW_MS);
+
+    assertThat(report.events())
+        .extracting(ClusterHistoryEvent::text)
+        .endsWith(truncation.description())
+        .hasSize(21);
   }
 }
