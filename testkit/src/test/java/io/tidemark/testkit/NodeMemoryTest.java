@@ -83,4 +83,17 @@ class NodeMemoryTest {
     keys.close();
     assertTrue(await(map("full").putIfAbsent("new", "1")).isPresent());
   }
+
+  @Test
+  void the_partitions_of_a_topic_share_one_memory_allowance() {
+    TIDEMARK.createTopic("orders-2", 3);
+    MemoryBudget memory = MemoryBudgetExtension.of(TIDEMARK.node(1));
+
+    Awaitility.await()
+        .untilAsserted(
+            () ->
+                assertThat(memory.byOwner(MemoryCategory.PRODUCERS).keySet())
+                    .filteredOn(owner -> owner.contains("orders"))
+                    .containsExactly("orders-2"));
+  }
 }

@@ -27,6 +27,11 @@ public record PartitionId(UUID topicId, int partition) implements Comparable<Par
     return byTopic != 0 ? byTopic : Integer.compare(partition, other.partition);
   }
 
+  /** Names this partition in a message, for example "partition 0 of topic 'orders'". */
+  public String describe(String topicName) {
+    return "partition %s of topic '%s'".formatted(partition, topicName);
+  }
+
   @Override
   public String toString() {
     return topicId + "-" + partition;

@@ -33,8 +33,6 @@ final class DeletedTopicNames {
   /** Like {@link MetadataImage#nameOf}, but also for the partitions of deleted topics. */
   String nameOf(PartitionId partition, MetadataImage image) {
     String deleted = names.get(partition.topicId());
-    return deleted == null
-        ? image.nameOf(partition)
-        : "partition %s of topic '%s'".formatted(partition.partition(), deleted);
+    return deleted == null ? image.nameOf(partition) : partition.describe(deleted);
   }
 }

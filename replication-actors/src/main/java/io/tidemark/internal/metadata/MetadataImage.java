@@ -213,9 +213,13 @@ public record MetadataImage(
    * The partition's number and topic name for messages; the topic's ID when its name is unknown.
    */
   public String nameOf(PartitionId partition) {
+    return partition.describe(topicNameOf(partition));
+  }
+
+  /** Returns the name of the partition's topic, or the topic's ID if its name is unknown. */
+  public String topicNameOf(PartitionId partition) {
     TopicImage topic = topicsById.get(partition.topicId());
-    return "partition %s of topic '%s'"
-        .formatted(partition.partition(), topic == null ? partition.topicId() : topic.name());
+    return topic == null ? partition.topicId().toString() : topic.name();
   }
 
   /** The partitions of a topic in order; empty when the topic does not exist. */

@@ -169,7 +169,7 @@ public final class NodeReplicas {
             peers,
             running,
             broker,
-            partition -> metadataCache.image().nameOf(partition),
+            partition -> metadataCache.image().topicNameOf(partition),
             gate,
             archive,
             stores);

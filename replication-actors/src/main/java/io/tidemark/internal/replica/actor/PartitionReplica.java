@@ -103,7 +103,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
    * @param throttle shared by all replicas
    * @param running the registry of running replicas
    * @param broker this node's broker, which forwards requests to the controller
-   * @param names readable names of partitions
+   * @param topicNames returns the name of a partition's topic, or its ID if the name is unknown
    * @param gate checks each request from outside
    * @param archive null without an object store
    * @param backups the stores from which replicas are restored
@@ -116,7 +116,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       RemoteReplicas remote,
       LocalReplicas running,
       ActorRef<BrokerMessage> broker,
-      Function<PartitionId, String> names,
+      Function<PartitionId, String> topicNames,
       RequestGate gate,
       NodeObjectStore archive,
       BackupCatalogProvider backups) {}
@@ -145,7 +145,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private boolean removed;
 
   /** Kept from the first view, so that it outlives the deletion of the topic; null before. */
-  private String name;
+  private String topic;
 
   /** Not for internal topics: their records are pushed, and read on each replica. */
   private boolean reusesFrames;
@@ -332,9 +332,8 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     if (removed) {
       return this;
     }
-    if (name == null) {
-      name = node.names().apply(partition);
-      String topic = name.replaceFirst("-\\d+$", "");
+    if (topic == null) {
+      topic = node.topicNames().apply(partition);
       core.countIn(
           new ReplicaMemoryAccount(MemoryBudgetExtension.of(getContext().getSystem()), topic));
     }
@@ -531,7 +530,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private String name() {
-    return name == null ? node.names().apply(partition) : name;
+    return partition.describe(topic == null ? node.topicNames().apply(partition) : topic);
   }
 
   private void report(ReplicaEffect.Report report) {
