@@ -258,7 +258,8 @@ public final class TidemarkAdmin {
 
   /**
    * Removes a broker from the cluster's metadata. The broker must have stopped and must have no
-   * replicas, so call {@link #drainBroker} first. Removing a broker that is not registered succeeds.
+   * replicas, so call {@link #drainBroker} first. Removing a broker that is not registered
+   * succeeds.
    */
   public CompletionStage<Done> unregisterBroker(int brokerId) {
     return pool.deliver(change(null, new UnregisterBroker(brokerId)));
@@ -344,7 +345,8 @@ public final class TidemarkAdmin {
   /**
    * Deletes a partition's records below an offset (KIP-107). When the stage completes, the leader's
    * log starts there. The followers do the same soon after. Disk space is freed in whole segments.
-   * Fails with {@link OffsetOutOfRangeException} when the offset is above the high watermark, and with {@link ReadException} when the partition does not exist or its leader does not answer.
+   * Fails with {@link OffsetOutOfRangeException} when the offset is above the high watermark, and
+   * with {@link ReadException} when the partition does not exist or its leader does not answer.
    *
    * @param offset the first record that stays; −1 deletes all committed records
    * @return the first offset of the leader's log, which may be higher than the one asked for

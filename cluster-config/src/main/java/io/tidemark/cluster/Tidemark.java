@@ -136,9 +136,9 @@ public final class Tidemark implements Extension {
 
   /**
    * Returns whether the controller has accepted this node and has been heard from within the last
-   * six seconds. The result is false after the node has failed, and while the cluster is being
-   * restored from {@code tidemark.restore.from}. This method never blocks, so it is suitable for
-   * readiness checks.
+   * six seconds. The result is false after the node has failed or stopped, and while the cluster is
+   * being restored from {@code tidemark.restore.from}. This method never blocks, so it is suitable
+   * for readiness checks.
    */
   public boolean isReady() {
     return node.isReady();

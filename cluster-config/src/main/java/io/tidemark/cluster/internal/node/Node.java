@@ -276,7 +276,12 @@ public final class Node implements Extension {
 
   /** Whether the controller has accepted this node, and the node knows a controller. */
   public boolean isReady() {
-    return metadataCache.isReady() && !failureMonitor.hasFailed();
+    return metadataCache.isReady() && !failureMonitor.hasFailed() && !isTerminated();
+  }
+
+  /** The metadata cache outlives the actor system, and keeps describing the node as it last ran. */
+  private boolean isTerminated() {
+    return system.whenTerminated().isCompleted();
   }
 
   /** Whether this node is meant to vote, but cannot yet, because its directory is new. */
@@ -365,7 +370,7 @@ public final class Node implements Extension {
 
   /** Whether this node is the active controller, as far as it knows. Never waits. */
   public boolean isController() {
-    return address.equals(metadataCache.controllerAddress());
+    return address.equals(metadataCache.controllerAddress()) && !isTerminated();
   }
 
   /** Whether that {@code host:port} is the active controller's, as far as this node knows. */
