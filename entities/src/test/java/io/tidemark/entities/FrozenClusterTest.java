@@ -70,6 +70,7 @@ class FrozenClusterTest {
   @Test
   void a_new_cluster_continues_from_the_backup() {
     try (TidemarkTestKit kit = start(setting("restore.from", samples.resolve("store")))) {
+      result(kit.client().admin().backups().finishRestore());
       new FrozenApplication(kit, false).check();
     }
   }

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An application with work of its own starts unchanged on an empty disk, as a rehearsal. */
+/** An application with work of its own starts unchanged on an empty disk and is restored. */
 @Tag("long")
 class RestoredApplicationTest {
   record Arm() implements Command<Boolean, Boolean> {}
@@ -109,8 +109,7 @@ class RestoredApplicationTest {
     }
 
     try (TidemarkTestKit next =
-        site.withSettings(
-                "tidemark.restore { from = \"%s\", rehearsal = on }".formatted(store.toUri()))
+        site.withSettings("tidemark.restore.from = \"%s\"".formatted(store.toUri()))
             .onStart((id, node) -> startApplication(node))
             .start()) {
       MachineRef<Boolean> alarm = Machines.get(next.node(1)).init(ALARM).refFor("morning");

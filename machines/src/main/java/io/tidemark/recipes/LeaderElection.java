@@ -106,7 +106,7 @@ public final class LeaderElection {
   private Behavior<Message> candidate(ActorContext<Message> context) {
     ActorRef<Message> self = context.getSelf();
     resigning.thenRun(() -> self.tell(Message.RESIGN));
-    // The leader of a rehearsal would have a higher token than the real one, and fence it.
+    // A leader in a restored copy would have a higher token than the original's, and fence it.
     locks.released.thenRun(() -> self.tell(Message.CAMPAIGN));
     return Behaviors.receive(Message.class)
         .onMessageEquals(Message.CAMPAIGN, () -> waiting(context))

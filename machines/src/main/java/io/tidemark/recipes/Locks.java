@@ -79,7 +79,7 @@ public final class Locks implements Extension {
   /** The started jobs, by name. */
   final Map<String, Object> jobs = new ConcurrentHashMap<>();
 
-  /** Completes when no rehearsal of a restore holds the elections of this node. */
+  /** Completes when this node's leader elections are not paused by an unfinished restore. */
   final CompletionStage<Done> released;
 
   private Locks(ActorSystem<?> system, Machines machines, CompletionStage<Done> released) {

@@ -193,7 +193,7 @@ public final class ScheduledJob {
             });
   }
 
-  /** The rehearsal of a restore holds all jobs, which is no failure. */
+  /** An unfinished restore pauses all jobs, which is not a failure. */
   private static CompletionStage<Duration> waitIfHeld(Throwable failure) {
     return failure.getCause() instanceof MachineException it && it.error() == ErrorCode.RESTORING
         ? completedFuture(RETRY)

@@ -44,7 +44,7 @@ class LockLimitsTest {
                   case "peers" -> List.of();
                   case "memory" -> memory.open((MemoryCategory) args[0], "locks");
                   case "isCaughtUp" -> true;
-                  case "holdsWork", "isBusy" -> false;
+                  case "pausesSideEffects", "isBusy" -> false;
                   case "maxBytes" -> 1 << 20;
                   case "now", "timestamp", "applied" -> 0L;
                   case "nextOffset", "nextRevision" -> end + 1;

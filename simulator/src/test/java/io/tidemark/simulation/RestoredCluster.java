@@ -97,6 +97,10 @@ public record RestoredCluster(Simulation source, BackupManifest cut, BackupCheck
     sim.backups.await(
         new BackupTask(
             BackupTask.Kind.RESTORE, "", cut.backup().clusterId(), cut.backup().timeMs(), "", ""));
+    if (!sim.invariants.image().backups().pausesSideEffects()) {
+      throw new InvariantViolation(
+          "27", "side effects run before the operator has finished the restore");
+    }
     sim.coverage.count("cluster-restored");
     if (order().exists()) {
       sim.coverage.count("cluster-restored-itself");
@@ -111,7 +115,7 @@ public record RestoredCluster(Simulation source, BackupManifest cut, BackupCheck
     }
     if (sim.mix.has(SimulationFeature.TRANSFERS) && !sim.transfers.history().open().isEmpty()) {
       sim.coverage.count("transfers-restored");
-      // Meanwhile, the leaders run and must hold their calls back.
+      // Meanwhile, the leaders run and must make no external calls.
       finishLater(sim);
     } else {
       finish(sim);

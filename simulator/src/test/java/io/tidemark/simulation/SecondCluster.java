@@ -96,7 +96,7 @@ public final class SecondCluster {
       second.workloads.forEach(Workload::quorumRecovered);
     }
     if (isCopy && random.happens(0.3)) {
-      // Only some disks were copied. A rehearsal on one of them even keeps the original's settings.
+      // Only some disks were copied. A drill on one of them even keeps the original's settings.
       second.nodes().forEach(it -> it.isDead |= isRecovered != (it == chosen));
       second.voterAddresses = isRecovered ? sim.voterAddresses : second.voterAddresses;
     }

@@ -135,7 +135,7 @@ public final class TransferChecker implements Workload {
     if (isJudged(call) && !history().hasRun(call)) {
       ofAttempt =
           new InvariantViolation("47", "%s calls '%s' before its commit".formatted(node, call));
-    } else if (!wasRecovered && sim.invariants.image().backups().holdsWork()) {
+    } else if (!wasRecovered && sim.invariants.image().backups().pausesSideEffects()) {
       // A forced recovery may lose the end of a restore, which old nodes still know.
       ofAttempt =
           new InvariantViolation("47", "%s calls '%s' during a restore".formatted(node, call));

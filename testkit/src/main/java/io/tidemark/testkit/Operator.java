@@ -120,7 +120,9 @@ public final class Operator {
 
   /**
    * Restores the cluster from a backup after {@link TidemarkProcesses#loseSite}. The nodes form a
-   * new cluster, so obtain a new client from {@link TidemarkProcesses#client} afterwards.
+   * new cluster, so obtain a new client from {@link TidemarkProcesses#client} afterwards. As in
+   * production, side effects such as timers, jobs and outboxes are paused until {@link
+   * #finishRestore}.
    *
    * @param url the backup store, as in {@code tidemark.restore.from}
    */
@@ -128,6 +130,11 @@ public final class Operator {
     cluster.nodes().settings = restoring(url);
     cluster.forgetClient();
     start(cluster.ids());
+  }
+
+  /** Confirms a restore and resumes the paused work, like {@code tidemark restore --finish}. */
+  public void finishRestore() {
+    InProcessNodes.await(cluster.client().admin().backups().finishRestore());
   }
 
   /**
@@ -138,7 +145,7 @@ public final class Operator {
    * @return the new cluster, which you must close
    */
   public TidemarkProcesses startRestoreDrill(String url) {
-    TestNodeSettings settings = restoring(url).plus("tidemark.restore.rehearsal = on");
+    TestNodeSettings settings = restoring(url).plus("tidemark.restore.drill = on");
     return new TidemarkProcesses(1, cluster.nodes().application, settings).start();
   }
 

@@ -41,7 +41,7 @@ import picocli.CommandLine.Option;
       "Restores a backlog into a second cluster, and reads one from a tiered topic. In turns with"
           + " these, it reads the same objects from the store itself. A small backlog fits the nodes' caches.",
       "Then it writes to many partitions at a fixed rate and takes backups. It reports how long"
-          + " their instants hold commits. For the cost in throughput, see bench cost backup."
+          + " each backup pauses commits. For the cost in throughput, see bench cost backup."
     })
 public final class BackupBenchCommand implements Callable<Integer> {
   private static final String RESTORED = "restored";
@@ -64,7 +64,7 @@ public final class BackupBenchCommand implements Callable<Integer> {
   private int backlog = 1_024;
 
   @Option(
-      names = "--held-partitions",
+      names = "--paused-partitions",
       paramLabel = "N",
       description = "Written to while it takes backups (default: ${DEFAULT-VALUE}).")
   private int held = 100;
@@ -81,7 +81,7 @@ public final class BackupBenchCommand implements Callable<Integer> {
     load.check(cluster);
     time.check(cluster);
     cluster.require("--backlog", backlog, 1, 100_000);
-    cluster.require("--held-partitions", held, 1, 5_000);
+    cluster.require("--paused-partitions", held, 1, 5_000);
     cluster.require("--backups", backups, 1, 1_000);
     cluster.require(load.acks() == Acks.ALL, "--acks must be all: a backup has committed records");
     cluster.requireSpace("--backlog " + backlog, 10.0 * ((long) backlog << 20));
@@ -187,8 +187,8 @@ public final class BackupBenchCommand implements Callable<Integer> {
     }
     await(writer.stop());
     figures
-        .add("medianHoldMs", "hold, median, ms", MeasurementWindow.median(holdsMs), 1)
-        .add("maxHoldMs", "hold, max, ms", Arrays.stream(holdsMs).max().orElseThrow(), 1)
+        .add("medianPauseMs", "commit pause, median, ms", MeasurementWindow.median(holdsMs), 1)
+        .add("maxPauseMs", "commit pause, max, ms", Arrays.stream(holdsMs).max().orElseThrow(), 1)
         .faultIf(tally.failed() > 0, "a record failed: " + tally.firstFailure());
     MeasurementWindow.addLatencies(figures, "between", ", between backups", between);
     MeasurementWindow.addLatencies(figures, "during", ", during backups", during);

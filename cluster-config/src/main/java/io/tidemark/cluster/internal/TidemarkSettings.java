@@ -181,22 +181,19 @@ public record TidemarkSettings(
     String url = read.text("tidemark.restore.from");
     String cluster = read.text("tidemark.restore.cluster");
     long timeMs = restoreTime(read);
-    boolean rehearsal = read.isOn("tidemark.restore.rehearsal");
+    boolean drill = read.isOn("tidemark.restore.drill");
     if (!cluster.matches("(\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12})?")) {
       read.fail("tidemark.restore.cluster", cluster, "an ID from 'tidemark backup list'");
     }
     if (url.length() > MAX_URL) {
       read.fail("tidemark.restore.from", url, "at most " + MAX_URL + " characters");
     }
-    if (url.isEmpty() && (rehearsal || !cluster.isEmpty() || timeMs != Long.MAX_VALUE)) {
+    if (url.isEmpty() && (drill || !cluster.isEmpty() || timeMs != Long.MAX_VALUE)) {
       read.fail(
           "tidemark.restore.from", "empty", "a URL, because tidemark.restore has other settings");
     }
     return new RestoreOrder(
-        url,
-        cluster.isEmpty() ? RestoreOrder.NO_CLUSTER : UUID.fromString(cluster),
-        timeMs,
-        rehearsal);
+        url, cluster.isEmpty() ? RestoreOrder.NO_CLUSTER : UUID.fromString(cluster), timeMs, drill);
   }
 
   private static long restoreTime(SettingsReader read) {

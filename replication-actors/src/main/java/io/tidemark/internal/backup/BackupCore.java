@@ -8,7 +8,6 @@ import io.tidemark.internal.backup.context.BackupResponses;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.backup.continuous.ContinuousBackup;
-import io.tidemark.internal.backup.ownership.OriginalClusterMonitor;
 import io.tidemark.internal.backup.restore.RestoreOrchestrator;
 import io.tidemark.internal.backup.restore.StartupRestore;
 import io.tidemark.internal.controller.topic.TopicDeletion;
@@ -73,7 +72,6 @@ public final class BackupCore {
   private final RestoreOrchestrator restores;
   private final BackupBeforeTopicDeletion deletions;
   private final StartupRestore startupRestore;
-  private final OriginalClusterMonitor originalMonitor;
   private final Map<UUID, TaskRequest> requests = new LinkedHashMap<>();
 
   /** The checks that run or wait. An equal check joins them. */
@@ -93,7 +91,6 @@ public final class BackupCore {
 
     this.restores = new RestoreOrchestrator(port, rounds, settings);
     this.startupRestore = new StartupRestore(port, restores, settings);
-    this.originalMonitor = new OriginalClusterMonitor(port, settings);
     this.continuousBackup =
         new ContinuousBackup(
             port, rounds, settings, () -> verifications.isEmpty() && restores.isIdle());
@@ -247,7 +244,6 @@ public final class BackupCore {
       startupRestore.step();
       restores.step();
     }
-    originalMonitor.step();
     continuousBackup.step();
   }
 

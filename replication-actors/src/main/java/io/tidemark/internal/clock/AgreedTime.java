@@ -9,7 +9,7 @@ package io.tidemark.internal.clock;
  * @param latestMs most clocks have not passed this time
  * @param isKnown false for a moment after the node's start; both times are then its own clock's
  * @param isDoubted whether the time results from a large forward jump of a single clock that is not
- *     confirmed yet; see {@link ClockJumpGuard}
+ *     accepted yet; see {@link ClockJumpGuard}
  */
 public record AgreedTime(long earliestMs, long latestMs, boolean isKnown, boolean isDoubted) {
 
@@ -28,7 +28,7 @@ public record AgreedTime(long earliestMs, long latestMs, boolean isKnown, boolea
 
   /**
    * Like {@link #reachedMs()}, but an urgent caller also accepts a doubted time, because a nearly
-   * full disk cannot wait for its confirmation.
+   * full disk cannot wait until the jump is accepted.
    */
   public long reachedMs(boolean isUrgent) {
     return isKnown && (isUrgent || !isDoubted) ? earliestMs : 0;

@@ -1,46 +1,60 @@
 package io.tidemark.internal.clock;
 
+import io.tidemark.internal.journal.directory.ClockCheckpoint;
+import java.util.OptionalLong;
+
 /**
  * Pauses time-based deletion when the only available wall clock, as in a cluster of one node, moves
  * ahead by more than an hour, either at run time or across a restart.
  *
- * <p>The node cannot tell a wrong clock from a long outage, and trusting a wrong clock would delete
- * records early. A jump of up to a day is therefore accepted only after an hour, in which NTP or an
- * operator can correct it. A larger jump must be confirmed by an operator or by another node's
- * clock.
+ * <p>The node cannot tell a wrong clock from a long downtime, and trusting a wrong clock would
+ * delete records early. It therefore accepts the new time only after an hour, in which NTP or an
+ * operator can correct the clock.
  *
- * @param believedMs the time that is not in doubt, minus the monotonic clock
- * @param sinceMs when the doubt began, on the monotonic clock; −1 without one
+ * <p>Invariant: a pause ends after an hour of running time, whatever the size of the jump. Neither
+ * a restart nor a further jump starts that hour again.
+ *
+ * @param trustedOffsetMs the last accepted time, minus the monotonic clock
+ * @param pausedSinceMs when the pause began, on the monotonic clock; negative if it began before a
+ *     restart, and empty if there is no pause
  */
-public record ClockJumpGuard(long believedMs, long sinceMs) {
-  private static final long HOUR_MS = 3_600_000;
-  private static final long DAY_MS = 24 * HOUR_MS;
+public record ClockJumpGuard(long trustedOffsetMs, OptionalLong pausedSinceMs) {
+  private static final long TOLERATED_JUMP_MS = 3_600_000;
+  private static final long PAUSE_MS = 3_600_000;
 
   /** For a new directory, which has nothing to lose. */
-  public static final ClockJumpGuard NONE = after(Long.MAX_VALUE / 2);
+  public static final ClockJumpGuard NONE = trusting(Long.MAX_VALUE / 2);
 
-  /**
-   * @param lastRunMs the last time that the node has believed, in ms since the epoch
-   */
-  public static ClockJumpGuard after(long lastRunMs) {
-    return new ClockJumpGuard(lastRunMs, -1);
+  /** Continues from the checkpoint of an earlier run, with the monotonic clock at 0. */
+  public static ClockJumpGuard resume(ClockCheckpoint last) {
+    return last.pausedMs() > 0
+        ? new ClockJumpGuard(last.trustedTimeMs(), OptionalLong.of(-last.pausedMs()))
+        : trusting(last.trustedTimeMs());
   }
 
-  /** Returns whether a jump is currently waiting for confirmation. */
-  public boolean exists() {
-    return sinceMs >= 0;
+  private static ClockJumpGuard trusting(long offsetMs) {
+    return new ClockJumpGuard(offsetMs, OptionalLong.empty());
+  }
+
+  public boolean isPaused() {
+    return pausedSinceMs.isPresent();
+  }
+
+  public ClockCheckpoint checkpoint(long nowMs) {
+    return new ClockCheckpoint(trustedOffsetMs + nowMs, nowMs - pausedSinceMs.orElse(nowMs));
   }
 
   public ClockJumpGuard with(AgreedTimeOffsets agreed, long nowMs) {
     if (!agreed.isKnown()) {
       return this;
     }
-    boolean isBelieved =
+    long sinceMs = pausedSinceMs.orElse(nowMs);
+    boolean isAccepted =
         !agreed.isLone()
-            || agreed.earliestMs() - believedMs <= HOUR_MS
-            || exists() && nowMs - sinceMs >= HOUR_MS && agreed.earliestMs() - believedMs <= DAY_MS;
-    return isBelieved
-        ? after(agreed.earliestMs())
-        : new ClockJumpGuard(believedMs, exists() ? sinceMs : nowMs);
+            || agreed.earliestMs() - trustedOffsetMs <= TOLERATED_JUMP_MS
+            || nowMs - sinceMs >= PAUSE_MS;
+    return isAccepted
+        ? trusting(agreed.earliestMs())
+        : new ClockJumpGuard(trustedOffsetMs, OptionalLong.of(sinceMs));
   }
 }

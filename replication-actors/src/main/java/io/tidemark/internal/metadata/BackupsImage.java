@@ -56,17 +56,11 @@ public record BackupsImage(
         || writer.standing() == StoreOwnership.Status.FENCED;
   }
 
-  /** Returns whether timers, jobs and outboxes wait. */
-  public boolean holdsWork() {
-    return isClosed() || origin.rehearsal();
-  }
-
   /**
-   * Returns whether the external calls of a restored topic's state machines are paused. Until the
-   * restore is finished, it may be only a drill, and external calls cannot be undone.
+   * Returns whether timers, external calls, jobs, outboxes, projections and leader elections wait.
    */
-  public boolean holdsCalls(UUID topicId) {
-    return topics.containsKey(topicId);
+  public boolean pausesSideEffects() {
+    return isClosed() || origin.paused();
   }
 
   /** Returns whether the topic's replicas still read the backup. It has no leaders until then. */

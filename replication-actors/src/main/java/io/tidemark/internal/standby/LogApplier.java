@@ -380,13 +380,8 @@ final class LogApplier implements ReplicatedStateContext {
   }
 
   @Override
-  public boolean holdsCalls() {
-    return sender.image.backups().holdsCalls(partition.topicId());
-  }
-
-  @Override
-  public boolean holdsWork() {
-    return sender.image.backups().holdsWork();
+  public boolean pausesSideEffects() {
+    return sender.image.backups().pausesSideEffects();
   }
 
   @Override

@@ -118,11 +118,10 @@ public interface ReplicatedStateContext {
   /** Opens an account of this topic in the node's memory. The runtime closes it with the state. */
   MemoryAccount memory(MemoryCategory use);
 
-  /** Returns whether timers and jobs are paused because of a restore from a backup. */
-  boolean holdsWork();
-
-  /** Returns whether external calls are paused because of a restore, even if other work runs. */
-  boolean holdsCalls();
+  /**
+   * Returns whether timers, external calls and jobs are paused because of a restore from a backup.
+   */
+  boolean pausesSideEffects();
 
   /** Logs a warning for the operator. The runtime adds the partition and the broker. */
   void warn(String message);

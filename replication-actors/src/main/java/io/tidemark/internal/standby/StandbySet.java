@@ -97,8 +97,7 @@ public final class StandbySet {
     String topic = image.topicsById().get(id.topicId()).name();
     return !image.partition(id).equals(told.partition(id))
         || !image.brokers().equals(told.brokers())
-        || image.backups().holdsWork() != told.backups().holdsWork()
-        || image.backups().holdsCalls(id.topicId()) != told.backups().holdsCalls(id.topicId())
+        || image.backups().pausesSideEffects() != told.backups().pausesSideEffects()
         || !image.hosting(topic).equals(told.hosting(topic))
         || !image.topicsById().get(id.topicId()).equals(told.topicsById().get(id.topicId()));
   }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.internal.journal.directory.ClockCheckpoint;
 import io.tidemark.internal.protocol.controller.ClockReading;
 import io.tidemark.internal.protocol.controller.MedianTime;
 import java.util.ArrayList;
@@ -186,11 +187,25 @@ class AgreedClockTest {
   }
 
   @Test
-  void waiting_does_not_confirm_a_lone_leap_of_days() {
-    errors[0] = 8 * DAY;
-    start(1, 1);
+  void a_lone_jump_of_days_pauses_deletion_for_one_hour_in_total_across_restarts() {
+    ClockCheckpoint stored = new ClockCheckpoint(trueMs(), 0);
+    for (int run = 1; run <= 4; run++) {
+      var clock =
+          new AgreedTimeOffsets(trueMs() + run * 8 * DAY, trueMs() + run * 8 * DAY, true, true);
+      long quarterOfAnHourMs = 900_000;
 
-    assertTrue(doubtAfter(doubtAfter(ClockJumpGuard.after(trueMs()), 1), 7_200).exists());
+      ClockJumpGuard guard =
+          ClockJumpGuard.resume(stored).with(clock, 0).with(clock, quarterOfAnHourMs);
+
+      assertEquals(run < 4, guard.isPaused(), "run " + run);
+      assertTrue(guard.checkpoint(quarterOfAnHourMs).supersedes(stored));
+      stored = guard.checkpoint(quarterOfAnHourMs);
+    }
+    assertEquals(0, stored.pausedMs());
+  }
+
+  private static ClockJumpGuard stoppedAt(long timeMs) {
+    return ClockJumpGuard.resume(new ClockCheckpoint(timeMs, 0));
   }
 
   @Test
@@ -198,10 +213,10 @@ class AgreedClockTest {
     errors[0] = DAY / 2;
     start(1, 1);
 
-    ClockJumpGuard doubt = doubtAfter(ClockJumpGuard.after(trueMs()), 1);
+    ClockJumpGuard doubt = doubtAfter(stoppedAt(trueMs()), 1);
 
-    assertTrue(doubtAfter(doubt, 3_590).exists());
-    assertFalse(doubtAfter(doubt, 10).exists());
+    assertTrue(doubtAfter(doubt, 3_590).isPaused());
+    assertFalse(doubtAfter(doubt, 10).isPaused());
   }
 
   @Test
@@ -212,14 +227,14 @@ class AgreedClockTest {
     doubt = doubtAfter(doubt, 100);
     errors[0] = 0;
 
-    assertTrue(doubt.exists());
-    assertFalse(doubtAfter(doubt, 10).exists());
+    assertTrue(doubt.isPaused());
+    assertFalse(doubtAfter(doubt, 10).isPaused());
   }
 
   @Test
   void several_clocks_are_believed_after_a_long_outage() {
     start(2, 3);
 
-    assertFalse(doubtAfter(ClockJumpGuard.after(trueMs() - 8 * DAY), 1).exists());
+    assertFalse(doubtAfter(stoppedAt(trueMs() - 8 * DAY), 1).isPaused());
   }
 }

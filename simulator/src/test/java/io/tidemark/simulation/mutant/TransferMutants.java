@@ -251,7 +251,9 @@ final class TransferMutants {
               ReplicatedStateContext.class.getClassLoader(),
               new Class<?>[] {ReplicatedStateContext.class},
               (proxy, method, it) ->
-                  method.getName().startsWith("holds") ? Boolean.FALSE : method.invoke(right, it));
+                  method.getName().equals("pausesSideEffects")
+                      ? Boolean.FALSE
+                      : method.invoke(right, it));
     }
   }
 }

@@ -126,6 +126,7 @@ class BackupCommandsTest {
       fresh.run(0, "restore --from " + url + " --time " + second, "as it was at " + second);
     }
     assertEquals(List.of("tea", "cocoa"), fresh.read("orders"));
+    Polling.untilContains(() -> fresh.execute("status").output(), "paused until you confirm");
     fresh.run(0, "restore --finish", "run again");
 
     try (ObjectStore store = ObjectStores.open(url, ConfigFactory.empty())) {

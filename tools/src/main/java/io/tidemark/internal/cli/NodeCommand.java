@@ -110,7 +110,8 @@ final class NodeCommand implements Callable<Integer> {
   @Option(
       names = "--restore-from",
       paramLabel = "URL",
-      description = "A new cluster fills itself from this store. A cluster with data ignores it.")
+      description =
+          "Restores a new cluster from this store, with side effects paused until 'restore --finish'. A cluster with data ignores it.")
   private String restoreFrom;
 
   @Option(

@@ -12,6 +12,7 @@ import io.tidemark.client.ProducerException;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.Table;
+import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.Machines;
@@ -94,7 +95,8 @@ class LostWritesTest {
     assertEquals(
         0, Main.execute("quorum", "recover", "--force", cluster.directoryOf(3).toString()));
 
-    restartAndContinue();
+    restart();
+    assertClientsContinue();
   }
 
   @Test
@@ -105,7 +107,11 @@ class LostWritesTest {
     for (int restores = 0; restores < 2; restores++) {
       write("lost", 20);
       loseDisks(IDS);
-      restartAndContinue();
+      restart();
+      Tidemark restored = Tidemark.get(cluster.node(1));
+      await(restored.whenReady());
+      await(restored.client().admin().backups().finishRestore());
+      assertClientsContinue();
     }
   }
 
@@ -122,9 +128,12 @@ class LostWritesTest {
     }
   }
 
-  private void restartAndContinue() {
+  private void restart() {
     IDS.forEach(cluster::start);
     IDS.forEach(this::startApplication);
+  }
+
+  private void assertClientsContinue() {
     awaitReaders("kept");
     assertEquals("kept", await(owners.getLocal("house")).orElseThrow().value());
     assertTrue(await(owners.compareAndSet("house", revision, "stale")).isEmpty());

@@ -158,14 +158,14 @@ class SecondClusterTest {
   }
 
   @Test
-  void a_rehearsed_recovery_is_rejected_as_a_copy() throws IOException {
+  void a_recovery_drill_is_rejected_as_a_copy() throws IOException {
     String copy = copyOf(1);
     assertEquals(0, Main.execute("quorum", "recover", "--force", copy));
-    ActorSystem<Void> rehearsal = startAlone(copy, FreePorts.find(1).get(0));
+    ActorSystem<Void> drill = startAlone(copy, FreePorts.find(1).get(0));
 
-    awaitWarning("runs on a copy", () -> Tidemark.get(rehearsal).joinCluster(() -> {}));
+    awaitWarning("runs on a copy", () -> Tidemark.get(drill).joinCluster(() -> {}));
 
-    await(Tidemark.get(rehearsal).whenReady());
+    await(Tidemark.get(drill).whenReady());
     assertClientStays();
   }
 

@@ -43,6 +43,7 @@ import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.internal.channel.LimitingProxies;
 import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.journal.directory.ClockCheckpoint;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.RuntimeSettings;
@@ -165,7 +166,12 @@ public final class Node implements Extension {
     directory.identityChanged(
         StartupIdentity.check(settings, address, storage.directory().identity(), false));
     ClusterClock.get(system)
-        .lastRanAt(storage.directory().recordedTime().orElseGet(System::currentTimeMillis));
+        .resume(
+            storage
+                .directory()
+                .recordedTime()
+                .orElseGet(() -> new ClockCheckpoint(System.currentTimeMillis(), 0)),
+            directory::recordTime);
     this.metadataCache = new NodeMetadataCache(settings.brokerId(), incarnation);
     this.gate =
         new RequestGate(new AclAuthorizer(security, metadataCache::image), metadataCache::topicOf);
@@ -362,7 +368,7 @@ public final class Node implements Extension {
 
   /**
    * Completes when background work such as outboxes may start: the cluster has a topic, and is not
-   * paused for a restore drill.
+   * paused after a restore.
    */
   public CompletionStage<Done> whenReleased() {
     return released.copy();
@@ -522,14 +528,13 @@ public final class Node implements Extension {
     }
     if (metadataCache.isRegistered(newer)) {
       directory.record(newer.versions().level());
-      directory.recordTime(ClusterClock.get(system).believedMs());
     }
     // Wait for the registration, because until then a node of a forked cluster still sees the
     // original cluster's metadata.
     if (!released.isDone()
         && metadataCache.isRegistered(newer)
         && !newer.topicsById().isEmpty()
-        && !newer.backups().holdsWork()) {
+        && !newer.backups().pausesSideEffects()) {
       released.completeAsync(Done::getInstance, system.executionContext());
     }
     crashDetector.watch(metadataCache.peersIn(newer));

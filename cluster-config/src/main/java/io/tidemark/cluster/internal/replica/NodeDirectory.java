@@ -5,6 +5,7 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
 import io.tidemark.common.NodeFailure;
 import io.tidemark.internal.controller.member.QuorumMemberDirectory;
+import io.tidemark.internal.journal.directory.ClockCheckpoint;
 import io.tidemark.internal.journal.directory.StorageDirectory;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.log.Voter;
@@ -38,7 +39,6 @@ import scala.concurrent.ExecutionContextExecutor;
  */
 public final class NodeDirectory implements QuorumMemberDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
-  private static final long TIME_STEP_MS = 600_000;
   private static final String DUPLICATE = "duplicate-id";
 
   /** A replacement may start while the old node stops. This covers a controlled shutdown. */
@@ -53,7 +53,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
   private final ActorSystemIdentity identity;
   private final CompletableFuture<NodeFailure> refusal;
   private volatile long generation;
-  private volatile long recordedMs;
+  private volatile ClockCheckpoint lastCheckpoint = ClockCheckpoint.UNKNOWN;
 
   public NodeDirectory(
       ActorSystem<?> system, StorageDirectory directory, CompletableFuture<NodeFailure> refusal) {
@@ -227,14 +227,15 @@ public final class NodeDirectory implements QuorumMemberDirectory {
    * Periodically stores the time that the node trusts, so that a wrong clock is still noticed after
    * a restart.
    */
-  public void recordTime(long ms) {
-    if (Math.abs(ms - recordedMs) > TIME_STEP_MS) {
+  public void recordTime(ClockCheckpoint checkpoint) {
+    if (checkpoint.supersedes(lastCheckpoint)) {
       writeUnlessBusy(
           writingTime,
           () -> {
+            // A failed write waits for the next checkpoint, instead of recurring at each heartbeat.
+            lastCheckpoint = checkpoint;
             try {
-              directory.recordTime(ms);
-              recordedMs = ms;
+              directory.recordTime(checkpoint);
             } catch (IOException e) {
               BackgroundFailures.get(system).reportBriefly("Storing the time", e);
             }

@@ -124,7 +124,7 @@ final class Life implements AutoCloseable {
       assertEquals("Done", tester.call("NOTE", id).body());
       backUp(copy);
 
-      // The original completes later writes meanwhile. The copy must hold its own work.
+      // The original completes later writes meanwhile. The copy must keep its own work paused.
       audit.afterStep(anyNode());
       List<String> books = tester.readBooks();
       for (String held : List.of("settled", Bank.PROJECTED, Bank.PUBLISHED)) {
@@ -160,6 +160,7 @@ final class Life implements AutoCloseable {
     site.loseSite();
     long lostAt = ledger.now();
     operator.restore(store);
+    operator.finishRestore();
     return lostAt;
   }
 

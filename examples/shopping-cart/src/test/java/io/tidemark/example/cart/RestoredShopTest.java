@@ -54,6 +54,14 @@ class RestoredShopTest {
           early.stream().map(it -> it.toCompletableFuture().join()).toList());
       each(CARTS, cart -> shops.get(1).setQuantity(cart, "cocoa", 1))
           .forEach(it -> assertEquals(2, it.items().get("tea")));
+      // The projection and the outbox are paused until the operator confirms the restore.
+      nodes
+          .client()
+          .admin()
+          .backups()
+          .finishRestore()
+          .toCompletableFuture()
+          .get(1, TimeUnit.MINUTES);
       each(CARTS, shops.get(1)::awaitProjection);
       assertEquals(CARTS / 2, CartExample.openCarts(nodes));
       assertEquals(

@@ -174,7 +174,7 @@ public final class MachineHost<S> implements ReplicatedState {
       if (key != null && parts.keys.mayBeUsed(key)) {
         return parts.keys.replyTo(call, key);
       }
-      if (host.holdsWork() && logic.name().equals(JOBS)) {
+      if (host.pausesSideEffects() && logic.name().equals(JOBS)) {
         throw new MachineFailure(ErrorCode.RESTORING, "jobs wait until the restore is finished");
       }
       String full = host.diskFull();

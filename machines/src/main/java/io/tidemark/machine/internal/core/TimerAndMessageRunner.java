@@ -64,10 +64,11 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
   @Override
   public boolean mayFire() {
     ReplicatedStateContext host = parts.host;
-    // The locks of the lost cluster must expire in a rehearsal, too.
-    boolean isHeld =
-        host.holdsWork() && !TopicName.LOCKS.equals(TopicName.MACHINES + parts.logic.name());
-    return host.diskFull() == null && !isHeld && !log.isBusy();
+    // The locks of the lost cluster must expire even before the restore is finished.
+    boolean isPaused =
+        host.pausesSideEffects()
+            && !TopicName.LOCKS.equals(TopicName.MACHINES + parts.logic.name());
+    return host.diskFull() == null && !isPaused && !log.isBusy();
   }
 
   @Override

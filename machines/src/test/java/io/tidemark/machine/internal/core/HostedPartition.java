@@ -88,7 +88,7 @@ public final class HostedPartition<S> {
       case "version" -> versionOfAll;
       case "maxBytes" -> 1 << 20;
       case "isCaughtUp" -> true;
-      case "isBusy", "holdsWork" -> false;
+      case "isBusy", "pausesSideEffects" -> false;
       case "peers" -> List.of();
       case "image" -> MetadataImage.EMPTY;
       case "hosting" -> MetadataImage.EMPTY.hosting("");

@@ -9,11 +9,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.DateTimeException;
-import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 
@@ -127,15 +125,15 @@ public final class StorageDirectory implements AutoCloseable {
         runState);
   }
 
-  /** The last recorded time, in ms since the epoch; empty for none, and 0 if it is unreadable. */
-  public OptionalLong recordedTime() {
+  /** Returns the last recorded checkpoint of the clock, which a new directory lacks. */
+  public Optional<ClockCheckpoint> recordedTime() {
     Path file = path.resolve(CLOCK);
     try {
       return DurableFiles.exists(file)
-          ? OptionalLong.of(Instant.parse(Files.readString(file)).toEpochMilli())
-          : OptionalLong.empty();
-    } catch (IOException | DateTimeException damaged) {
-      return OptionalLong.of(0);
+          ? Optional.of(ClockCheckpoint.parse(Files.readString(file)))
+          : Optional.empty();
+    } catch (IOException unreadable) {
+      return Optional.of(ClockCheckpoint.UNKNOWN);
     }
   }
 
@@ -143,10 +141,9 @@ public final class StorageDirectory implements AutoCloseable {
    * Records the time for {@link #recordedTime}. File modification times cannot be used instead,
    * because a wrong clock sets them, too.
    */
-  public synchronized void recordTime(long ms) throws IOException {
+  public synchronized void recordTime(ClockCheckpoint checkpoint) throws IOException {
     if (open) {
-      DurableFiles.replace(
-          path.resolve(CLOCK), StandardCharsets.UTF_8.encode(Instant.ofEpochMilli(ms).toString()));
+      DurableFiles.replace(path.resolve(CLOCK), StandardCharsets.UTF_8.encode(checkpoint.format()));
     }
   }
 

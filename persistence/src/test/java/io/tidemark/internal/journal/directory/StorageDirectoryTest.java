@@ -375,12 +375,12 @@ class StorageDirectoryTest {
   @Test
   void the_recorded_time_outlasts_later_uses(@TempDir Path own) throws IOException {
     try (StorageDirectory first = StorageDirectory.open(own, OptionalInt.empty())) {
-      first.recordTime(1_234);
+      first.recordTime(new ClockCheckpoint(1_234, 56_000));
     }
     StorageDirectory.open(own, OptionalInt.empty()).markCleanAndClose();
 
     try (StorageDirectory third = StorageDirectory.open(own, OptionalInt.empty())) {
-      assertEquals(1_234, third.recordedTime().orElseThrow());
+      assertEquals(new ClockCheckpoint(1_234, 56_000), third.recordedTime().orElseThrow());
     }
   }
 }

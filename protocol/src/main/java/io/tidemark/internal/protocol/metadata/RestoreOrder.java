@@ -9,9 +9,10 @@ import java.util.UUID;
  *
  * @param clusterId whose backup to restore; {@link #NO_CLUSTER} if the store leaves no choice
  * @param timeMs in ms since the epoch; {@link Long#MAX_VALUE} for the latest backup
- * @param rehearsal whether this is a restore drill, in which timers, jobs and outboxes are paused
+ * @param drill whether this is a restore drill, whose own backups later restores ignore until it is
+ *     finished
  */
-public record RestoreOrder(String url, UUID clusterId, long timeMs, boolean rehearsal) {
+public record RestoreOrder(String url, UUID clusterId, long timeMs, boolean drill) {
   public static final UUID NO_CLUSTER = new UUID(0, 0);
   public static final RestoreOrder NONE = new RestoreOrder("", NO_CLUSTER, Long.MAX_VALUE, false);
 

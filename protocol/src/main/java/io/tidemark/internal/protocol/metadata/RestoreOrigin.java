@@ -14,7 +14,8 @@ import java.util.UUID;
  * @param sinceMs when, in ms since the epoch
  * @param replaced the last backup, at that time, of each cluster with this root
  * @param order the nodes' settings at that time
- * @param rehearsal whether timers, jobs and outboxes still wait for the operator
+ * @param paused whether side effects such as timers, jobs and outboxes wait for the operator to
+ *     finish the restore
  */
 public record RestoreOrigin(
     UUID root,
@@ -22,7 +23,7 @@ public record RestoreOrigin(
     long sinceMs,
     List<Backup> replaced,
     RestoreOrder order,
-    boolean rehearsal) {
+    boolean paused) {
   /** Of a cluster that was never restored. */
   public static final RestoreOrigin NONE =
       new RestoreOrigin(
@@ -36,7 +37,7 @@ public record RestoreOrigin(
     return !equals(NONE);
   }
 
-  public RestoreOrigin with(RestoreOrder newOrder, boolean isRehearsal) {
-    return new RestoreOrigin(root, parent, sinceMs, replaced, newOrder, isRehearsal);
+  public RestoreOrigin with(RestoreOrder newOrder, boolean isPaused) {
+    return new RestoreOrigin(root, parent, sinceMs, replaced, newOrder, isPaused);
   }
 }

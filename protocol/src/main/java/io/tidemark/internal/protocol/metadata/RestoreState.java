@@ -28,7 +28,7 @@ public record RestoreState(
           Phase.NONE, "", new Backup(new UUID(0, 0), 0, 0), 0, TopicCopy.NONE, false, 0);
 
   public static final String CANCELLED_TEXT =
-      "the restore was cancelled, so this cluster lacks data and serves no calls. Start its nodes again with empty directories";
+      "the restore was cancelled, so this cluster lacks data and serves no requests. Start its nodes again with empty directories";
 
   /** The phases in their order. The restore of one topic begins with FILLING. */
   public enum Phase {
@@ -39,7 +39,7 @@ public record RestoreState(
     CREATING,
     /** The replicas read the backup. Each topic gets leaders when its replicas are complete. */
     FILLING,
-    /** All topics have leaders. Retention and compaction wait for the operator. */
+    /** All topics have leaders. Side effects, retention and compaction wait for the operator. */
     OPEN,
     /** The restore of the whole cluster was cancelled. It never opens, because it lacks data. */
     CANCELLED

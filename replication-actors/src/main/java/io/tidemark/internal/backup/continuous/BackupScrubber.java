@@ -89,7 +89,7 @@ final class BackupScrubber {
     List<String> found = new ArrayList<>();
     if (catalog.readIfIntact(last.backup()) == null) {
       found.add(
-          "the cut of the backup of %s is missing or damaged".formatted(last.backup().time()));
+          "the manifest of the backup of %s is missing or damaged".formatted(last.backup().time()));
     }
     long bytes = 0;
     for (int i = 0; i < READS_PER_INTERVAL && bytes < BYTES_PER_INTERVAL; i++) {

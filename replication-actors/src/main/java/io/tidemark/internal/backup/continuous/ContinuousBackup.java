@@ -190,11 +190,11 @@ public final class ContinuousBackup {
     }
     boolean isFinishUnsaved =
         pending.last() != null
-            && pending.last().metadata().backups().origin().rehearsal()
-            && !port.image().backups().origin().rehearsal();
+            && pending.last().metadata().backups().origin().paused()
+            && !port.image().backups().origin().paused();
     if (isFinishUnsaved && !wasFinishUnsaved) {
-      // A restore drill has just become the real cluster. Until a backup records that, another
-      // restore would choose the original cluster's older backup.
+      // The operator has just finished the restore. Until a backup records that, another
+      // restore would not recognize this cluster as the successor of the original.
       requestUrgentBackup();
     }
     wasFinishUnsaved = isFinishUnsaved;
@@ -239,7 +239,7 @@ public final class ContinuousBackup {
     captureWithin(settings.holdMs() << Math.min(history.failures(), isUrgent() ? 3 : 16));
     pending.progress = new BackupProgress("retrying, because " + reason, 0, 0);
     if (history.failures() > 3) {
-      health.set(ProblemSource.CUTS, "no cut can be taken: " + reason);
+      health.set(ProblemSource.CUTS, "no backup can be taken: " + reason);
     }
   }
 

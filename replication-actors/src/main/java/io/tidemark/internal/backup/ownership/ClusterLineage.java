@@ -23,8 +23,8 @@ import java.util.stream.Stream;
  *
  * <p>A restored cluster records which clusters it replaces, together with their last backups. If a
  * replaced cluster takes another backup afterwards, both have been running, and an operator must
- * choose. This class also rejects leftover restore settings that would discard a later cluster's
- * data.
+ * choose. The same applies if the restore was never finished. This class also rejects leftover
+ * restore settings that would discard a later cluster's data.
  */
 public record ClusterLineage(List<Member> members) {
   public record Member(Backup last, RestoreOrigin origin) {
@@ -34,13 +34,6 @@ public record ClusterLineage(List<Member> members) {
 
     UUID root() {
       return origin.root().equals(RestoreOrder.NO_CLUSTER) ? id() : origin.root();
-    }
-
-    boolean isRehearsalBefore(Member other) {
-      return origin.rehearsal()
-          && !other.origin.rehearsal()
-          && root().equals(other.root())
-          && last.timeMs() < other.last.timeMs();
     }
 
     /** Whether it went on after the other's last backup, and before this time. */
@@ -55,14 +48,14 @@ public record ClusterLineage(List<Member> members) {
 
     @Override
     public String toString() {
-      return id() + (origin.rehearsal() ? " (a rehearsal)" : "") + " until " + last.time();
+      return id() + (origin.paused() ? " (restore not finished)" : "") + " until " + last.time();
     }
   }
 
   /**
    * Reads the last backup of each cluster. Clusters that never had topics and deliberate restore
-   * drills are ignored. A restore that became a drill only because its original was still running
-   * does count if it has outlived the related clusters, because it may have served users. Blocks.
+   * drills are ignored. Any other cluster counts even if its restore was never finished, because it
+   * may have accepted writes from users. Blocks.
    *
    * @param skipsUnreadable only if the cluster is already chosen
    */
@@ -94,10 +87,7 @@ public record ClusterLineage(List<Member> members) {
         }
       }
     }
-    return new ClusterLineage(
-        members.stream()
-            .filter(member -> members.stream().noneMatch(member::isRehearsalBefore))
-            .toList());
+    return new ClusterLineage(List.copyOf(members));
   }
 
   private static boolean isRestoreCandidate(MetadataImage image) {
@@ -105,19 +95,14 @@ public record ClusterLineage(List<Member> members) {
     RestoreOrigin origin = image.backups().origin();
     return hasHadTopics
         && !image.backups().isClosed()
-        && !(origin.rehearsal() && origin.order().rehearsal());
+        && !(origin.paused() && origin.order().drill());
   }
 
   /** The origin of a cluster that restores this manifest now. */
   public RestoreOrigin originOf(BackupManifest manifest, long nowMs) {
     Member parent = new Member(manifest.backup(), manifest.metadata().backups().origin());
     List<Backup> relatives =
-        members.stream()
-            .filter(it -> it.root().equals(parent.root()))
-            // Another restore drill runs no jobs, so it is no reason to pause this cluster's.
-            .filter(it -> !it.origin().rehearsal() || it.id().equals(parent.id()))
-            .map(Member::last)
-            .toList();
+        members.stream().filter(it -> it.root().equals(parent.root())).map(Member::last).toList();
     return new RestoreOrigin(
         parent.root(), parent.id(), nowMs, relatives, RestoreOrder.NONE, false);
   }
@@ -132,14 +117,14 @@ public record ClusterLineage(List<Member> members) {
     Member head = order.namesCluster() ? heirOf(order) : onlyHead(order);
     UUID chosen = head == null ? order.clusterId() : runningAt(order.timeMs(), head);
     for (Member latest : Stream.concat(heads().stream(), own.heads().stream()).toList()) {
-      if (!order.rehearsal()
+      if (!order.drill()
           && order.asksSameAs(latest.origin().order())
           && !latest.id().equals(chosen)) {
         throw new IllegalArgumentException(
             "these settings were used before, and would now lose the work of cluster %s. To keep it, set tidemark.restore.from to its store, without a time. To drop it, run 'tidemark restore' with --cluster %s"
                 .formatted(latest, chosen));
       }
-      if (!order.rehearsal()
+      if (!order.drill()
           && members.stream()
               .anyMatch(old -> old.id().equals(chosen) && latest.continues(old, order.timeMs()))) {
         throw new IllegalArgumentException(
@@ -163,14 +148,14 @@ public record ClusterLineage(List<Member> members) {
                 members.stream()
                     .noneMatch(
                         other ->
-                            !other.origin().rehearsal()
+                            !other.origin().paused()
                                 && other.origin().replaced().contains(member.last())))
         .toList();
   }
 
   private Member onlyHead(RestoreOrder order) {
-    List<Member> real = heads().stream().filter(it -> !it.origin().rehearsal()).toList();
-    List<Member> heads = order.rehearsal() && !real.isEmpty() ? real : heads();
+    List<Member> real = heads().stream().filter(it -> !it.origin().paused()).toList();
+    List<Member> heads = order.drill() && !real.isEmpty() ? real : heads();
     if (heads.size() == 1) {
       return heads.get(0);
     }
@@ -188,7 +173,7 @@ public record ClusterLineage(List<Member> members) {
     return heads.stream().anyMatch(it -> it.id().equals(order.clusterId()))
         ? null
         : heads.stream()
-            .filter(it -> !it.origin().rehearsal() && order.asksSameAs(it.origin().order()))
+            .filter(it -> !it.origin().paused() && order.asksSameAs(it.origin().order()))
             .findFirst()
             .orElse(null);
   }

@@ -56,7 +56,7 @@ public final class StoreFolderOwnership {
    * How often the owner writes a new token. A clone made before the last token is fenced even while
    * the original is down.
    */
-  static final long MARK_INTERVAL_MS = 60_000;
+  private static final long MARK_INTERVAL_MS = 60_000;
 
   /**
    * How far the metadata may lag behind the store's token after a forced quorum recovery. A larger

@@ -1,6 +1,6 @@
 /**
- * Detects when a copied or restored cluster runs beside its original. Two such clusters could
- * overwrite each other's backups or repeat each other's external calls. Start with {@code
- * StoreFolderOwnership}, which claims the cluster's folder in the object store.
+ * Keeps apart the clusters that share an object store. {@code StoreFolderOwnership} stops a clone
+ * from overwriting its original's backups, and {@code ClusterLineage} works out whose backups a
+ * restore should use.
  */
 package io.tidemark.internal.backup.ownership;

@@ -1,6 +1,5 @@
 package io.tidemark.internal.backup.restore;
 
-import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.store.ObjectStoreException;
@@ -9,19 +8,16 @@ import io.tidemark.internal.backup.context.BackupResponses;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.backup.ownership.ClusterLineage;
-import io.tidemark.internal.backup.ownership.OriginalClusterCheck;
 import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.controller.recovery.BackupChanges;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.BackupTask;
-import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.protocol.metadata.RestoreState.Phase;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +25,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * Runs the restore of a whole cluster or a single topic from a backup, on the active controller. It
@@ -41,9 +36,6 @@ import java.util.stream.Stream;
  * after a failover, even if the requesting client is gone.
  */
 public final class RestoreOrchestrator {
-
-  /** A client that waits for a restore learns of its end within this time. */
-  private static final long ANSWER_MS = 60_000;
 
   private static final int MAX_CALLS = 32;
 
@@ -65,17 +57,10 @@ public final class RestoreOrchestrator {
   private boolean busy;
   private long stepAt;
 
-  /** Until then, a restore that has finished itself still counts as the answer to its task. */
-  private long answersUntil;
+  private boolean hasAskedToFinish;
 
   /** The request whose restore has not begun yet; null for none. */
   private TaskRequest pendingRequest;
-
-  /**
-   * During a restore at startup, the check whether the backup's cluster is still running; otherwise
-   * null.
-   */
-  private OriginalClusterCheck originalCheck;
 
   private RejectedRequest refused;
   private BackupManifest manifest;
@@ -200,7 +185,7 @@ public final class RestoreOrchestrator {
   }
 
   private boolean isFor(BackupTask task, RestoreState state) {
-    return (state.phase() != Phase.NONE || port.nowMs() < answersUntil)
+    return state.phase() != Phase.NONE
         && state.url().equals(task.url())
         && state.askedMs() == task.timeMs()
         && (task.clusterId() == null || task.clusterId().equals(state.backup().clusterId()))
@@ -214,12 +199,23 @@ public final class RestoreOrchestrator {
     return topic != null && port.image().backups().topics().containsKey(topic.id());
   }
 
+  /** Each new controller logs this once, because a paused cluster otherwise seems to work. */
+  private void askToFinish() {
+    if (!hasAskedToFinish && !state().running() && port.image().backups().origin().paused()) {
+      hasAskedToFinish = true;
+      port.report(
+          true,
+          "This cluster was restored or forked, so its timers, external calls, jobs, outboxes, projections and leader elections are paused. To resume them, check the data, make sure that the original cluster cannot do the same work, and run 'tidemark restore --finish'");
+    }
+  }
+
   public void step() {
+    askToFinish();
     RestoreState state = state();
     if (!busy && !cancels.isEmpty()) {
       cancelNow();
     }
-    if (!pin.step(state.running() ? !state.cancelled() : busy || originalCheck != null)
+    if (!pin.step(state.running() ? !state.cancelled() : busy)
         || !hasWork()
         || busy
         || port.nowMs() < stepAt
@@ -252,17 +248,11 @@ public final class RestoreOrchestrator {
       if (!manifest.older().isEmpty()) {
         port.report(true, "In the restored backup, " + manifest.olderText());
       }
-      answersUntil = port.image().backups().isClosed() ? port.nowMs() + ANSWER_MS : 0;
       decide(BackupChanges.opened());
     }
   }
 
   private void begin(TaskRequest call) {
-    if (originalCheck != null && !originalCheck.hasEnded()) {
-      originalCheck.step(
-          () -> pause("asking whether the original still runs", settings.leaseMs()), this::refuse);
-      return;
-    }
     UUID own = port.image().clusterId();
     progressTracker = null;
     lostObject = null;
@@ -295,28 +285,12 @@ public final class RestoreOrchestrator {
       decide(BackupChanges.copy(manifest, choice.restore(), call.id(), port.voters()));
       return;
     }
-    Collection<RestoreOrder> orders = port.image().backups().orders().values();
-    if (originalCheck == null
-        && !orders.isEmpty()
-        && orders.stream().noneMatch(RestoreOrder::rehearsal)) {
-      List<UUID> replaced =
-          Stream.concat(Stream.of(manifest.backup()), chosen.origin().replaced().stream())
-              .map(Backup::clusterId)
-              .distinct()
-              .toList();
-      originalCheck = new OriginalClusterCheck(port, settings, call.task().url(), replaced);
-      pause(step, 0);
-      return;
-    }
-    RestoreOrigin origin =
-        chosen.origin().with(RestoreOrder.NONE, originalCheck != null && originalCheck.runs());
-    originalCheck = null;
     // This first check keeps a mistaken request from stopping the writes of a cluster in use.
     check(
         false,
         data -> {
           if (data == null) {
-            decide(BackupChanges.seal(manifest, choice.restore(), origin));
+            decide(BackupChanges.seal(manifest, choice.restore(), chosen.origin()));
           } else {
             refuse(BackupChanges.notEmpty(data));
           }
@@ -354,7 +328,6 @@ public final class RestoreOrchestrator {
   private void refuse(ControllerResponse response) {
     refused = new RejectedRequest(pendingRequest.id(), response);
     pendingRequest = null;
-    originalCheck = null;
     manifest = null;
     busy = false;
   }

@@ -7,9 +7,11 @@ import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.clock.AgreedTimeOffsets;
 import io.tidemark.internal.clock.ClockJumpGuard;
 import io.tidemark.internal.clock.ClockSkew;
+import io.tidemark.internal.journal.directory.ClockCheckpoint;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.wire.ProducerClock;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * An actor system extension that provides the agreed time, the median of all nodes' wall clocks.
@@ -30,10 +32,11 @@ public final class ClusterClock implements Extension {
 
   private static final String FAILURE_LABEL = "Retention by time";
 
-  private record State(AgreedTimeOffsets offsets, ClockJumpGuard doubt) {}
+  private record State(AgreedTimeOffsets offsets, ClockJumpGuard guard) {}
 
   private final long origin = System.nanoTime();
   private volatile State state = new State(AgreedTimeOffsets.UNKNOWN, ClockJumpGuard.NONE);
+  private volatile Consumer<ClockCheckpoint> checkpoints = checkpoint -> {};
   private final BackgroundFailures failures;
 
   private ClusterClock(BackgroundFailures failures) {
@@ -49,34 +52,40 @@ public final class ClusterClock implements Extension {
     return System.nanoTime() - origin;
   }
 
-  /** Call it before the broker starts, with a time in ms since the epoch. */
-  public void lastRanAt(long ms) {
-    state = new State(AgreedTimeOffsets.UNKNOWN, ClockJumpGuard.after(ms));
+  /**
+   * Continues from the node's previous run. Call it before the broker starts.
+   *
+   * @param newCheckpoints receives the checkpoint for the next run after each update; must not
+   *     block
+   */
+  public void resume(ClockCheckpoint last, Consumer<ClockCheckpoint> newCheckpoints) {
+    state = new State(AgreedTimeOffsets.UNKNOWN, ClockJumpGuard.resume(last));
+    checkpoints = newCheckpoints;
   }
 
   public void set(AgreedTimeOffsets newer) {
-    ClockJumpGuard doubt = state.doubt();
-    ClockJumpGuard next = doubt.with(newer, TimeUnit.NANOSECONDS.toMillis(nanos()));
-    if (next.exists() && !doubt.exists()) {
+    long nowMs = TimeUnit.NANOSECONDS.toMillis(nanos());
+    State before = state;
+    ClockJumpGuard guard = before.guard().with(newer, nowMs);
+    state = new State(newer, guard);
+    if (!newer.isKnown()) {
+      return;
+    }
+    if (guard.isPaused() && !(before.offsets().isKnown() && before.guard().isPaused())) {
       failures.report(
           FAILURE_LABEL,
-          "it waits, because this node's clock has leapt ahead, or the node was down for long. Check the time. A leap of up to a day counts after an hour. To confirm a larger one, stop the node, and delete the file 'clock' in its directory");
-    } else if (!next.exists() && doubt.exists()) {
+          "it is paused, because this node was down for a long time or its clock has jumped ahead. It resumes by itself within an hour. If the clock is wrong, correct it before then");
+    } else if (!guard.isPaused() && before.guard().isPaused()) {
       failures.clear(FAILURE_LABEL);
     }
-    state = new State(newer, next);
-  }
-
-  /** The time for {@link #lastRanAt} at the next start. It lacks a leap that is in doubt. */
-  public long believedMs() {
-    return state.doubt().believedMs() + TimeUnit.NANOSECONDS.toMillis(nanos());
+    checkpoints.accept(guard.checkpoint(nowMs));
   }
 
   public AgreedTime now() {
     State known = state;
     AgreedTime time = known.offsets().at(nanos(), System.currentTimeMillis());
     return new AgreedTime(
-        time.earliestMs(), time.latestMs(), time.isKnown(), known.doubt().exists());
+        time.earliestMs(), time.latestMs(), time.isKnown(), known.guard().isPaused());
   }
 
   /**

@@ -89,10 +89,10 @@ final class QuorumMemberIdentity {
     QuorumMember me = parts.member();
     LogState log = parts.quorum().log();
     RestoreOrigin origin = image.get().backups().origin();
-    // A restore drill does not present itself as the original cluster's successor, so that the
-    // original's clients do not switch to it.
+    // Until its restore is finished, a cluster does not present itself as the original's successor,
+    // so that the original's clients do not switch to a mere copy.
     var source =
-        origin.exists() && !origin.rehearsal()
+        origin.exists() && !origin.paused()
             ? new NodeIdentity.Restored(origin.root(), origin.sinceMs())
             : null;
     return new NodeIdentity(

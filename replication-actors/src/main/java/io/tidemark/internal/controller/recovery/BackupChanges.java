@@ -111,7 +111,10 @@ public final class BackupChanges {
         reason);
   }
 
-  /** Begins the restore of a whole cluster. */
+  /**
+   * Begins the restore of a whole cluster. Side effects are always paused, because only the
+   * operator knows whether the original cluster still runs the same timers and jobs.
+   */
   public static MetadataDecision seal(
       BackupManifest manifest, RestoreState restore, RestoreOrigin origin) {
     return changes -> {
@@ -126,9 +129,7 @@ public final class BackupChanges {
       Collection<RestoreOrder> orders = changes.image().backups().orders().values();
       changes.add(
           new MetadataRecord.OriginChanged(
-              origin.with(
-                  orders.stream().findFirst().orElse(RestoreOrder.NONE),
-                  origin.rehearsal() || orders.stream().anyMatch(RestoreOrder::rehearsal))));
+              origin.with(orders.stream().findFirst().orElse(RestoreOrder.NONE), true)));
       return enter(restore, Phase.CHECKING, changes);
     };
   }
@@ -353,8 +354,8 @@ public final class BackupChanges {
   }
 
   /**
-   * Ends a restore whose topics all have leaders, or were deleted. A cluster that has restored its
-   * latest backup by itself needs no operator.
+   * Ends a restore whose topics all have leaders, or were deleted. Paused work resumes only with
+   * {@link #finish}.
    */
   public static MetadataDecision opened() {
     return changes -> {
@@ -362,9 +363,7 @@ public final class BackupChanges {
       if (before.restore().phase() != Phase.FILLING) {
         return DONE;
       }
-      enter(before.restore(), Phase.OPEN, changes);
-      boolean isLatest = before.restore().askedMs() == Long.MAX_VALUE;
-      return before.isClosed() && isLatest && !before.origin().rehearsal() ? finish(changes) : DONE;
+      return enter(before.restore(), Phase.OPEN, changes);
     };
   }
 
@@ -408,7 +407,7 @@ public final class BackupChanges {
               : "the restore still runs; repeat the call that started it to wait for its end");
     }
     RestoreOrigin origin = changes.image().backups().origin();
-    if (origin.rehearsal()) {
+    if (origin.paused()) {
       changes.add(new MetadataRecord.OriginChanged(origin.with(origin.order(), false)));
     }
     return restore.phase() == Phase.NONE ? DONE : enter(restore, Phase.NONE, changes);

@@ -70,8 +70,8 @@ public final class ForcedQuorumRecovery {
 
   /**
    * Turns the metadata of a cloned cluster into that of an independent cluster without backups. It
-   * starts as a restore drill, with timers, external calls and jobs paused, because the original
-   * runs the same ones.
+   * starts like a restored cluster, with timers, external calls and jobs paused, because the
+   * original runs the same ones.
    */
   public static MetadataImage forked(MetadataImage image, UUID cluster) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(image);

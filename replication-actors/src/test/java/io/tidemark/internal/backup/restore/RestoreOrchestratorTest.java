@@ -5,7 +5,6 @@ import static io.tidemark.internal.backup.ScriptedCluster.run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
@@ -113,7 +112,7 @@ class RestoreOrchestratorTest {
 
   @ParameterizedTest
   @CsvSource({"true, true", "true, false", "false, true", "false, false"})
-  void a_cluster_that_restores_itself_is_a_rehearsal_if_its_original_runs(
+  void a_cluster_that_restores_itself_pauses_its_side_effects_whether_or_not_its_original_runs(
       boolean runs, boolean mayWrite) {
     ScriptedCluster copy =
         new ScriptedCluster(
@@ -129,26 +128,22 @@ class RestoreOrchestratorTest {
     copy.apply(
         new MetadataRecord.RestoreOrdered(
             1, new RestoreOrder("shared", RestoreOrder.NO_CLUSTER, LATEST, false)));
-    // Each backup would move the mark.
-    production.settings = BackupSchedules.HOURLY;
-    production.newController();
-    run(5_000, production);
 
-    run(mayWrite ? 15_000 : 80_000, copy, runs ? production : other);
+    run(5_000, copy, runs ? production : other);
 
     assertTrue(copy.image.backups().restore().running());
-    assertEquals(runs, copy.image.backups().origin().rehearsal());
+    assertTrue(copy.image.backups().origin().paused());
   }
 
-  private MetadataRecord restoredFromProduction(boolean isRehearsal) {
+  private MetadataRecord restoredFromProduction(boolean isPaused) {
     UUID id = production.image.clusterId();
     var order = new RestoreOrder("shared", RestoreOrder.NO_CLUSTER, LATEST, false);
     return new MetadataRecord.OriginChanged(
-        new RestoreOrigin(id, id, 3_000, List.of(), order, isRehearsal));
+        new RestoreOrigin(id, id, 3_000, List.of(), order, isPaused));
   }
 
   @Test
-  void the_end_of_a_rehearsal_is_backed_up_at_once() {
+  void a_finished_restore_is_backed_up_at_once() {
     other.settings = BackupSchedules.HOURLY;
     other.apply(restoredFromProduction(true));
     other.newController();
@@ -162,7 +157,7 @@ class RestoreOrchestratorTest {
   }
 
   @Test
-  void a_new_controller_hurries_the_uploads_if_the_last_backup_is_still_of_the_rehearsal() {
+  void a_new_controller_hurries_the_uploads_if_the_last_backup_precedes_the_finish() {
     var orders = other.create("orders", 1);
     other.apply(restoredFromProduction(true));
     run(5_000, other);
@@ -173,18 +168,5 @@ class RestoreOrchestratorTest {
     run(5_000, other);
 
     assertThat(other.uploadRequests).isGreaterThan(0);
-  }
-
-  @Test
-  void an_original_that_returns_after_the_restore_is_reported_while_it_runs() {
-    other.apply(restoredFromProduction(false));
-    run(5_000, other);
-    assertNull(other.failure);
-
-    run(5_000, other, production);
-    assertHas("runs again", String.valueOf(other.failure));
-
-    run(130_000, other);
-    assertNull(other.failure);
   }
 }

@@ -96,8 +96,10 @@ class StartupRestoreTest extends QuietPort {
     return image.backups().restore().running() ? image.backups().restore().backup() : null;
   }
 
+  /** Takes a backup after the operator has finished the restore. */
   private Backup backUp() {
-    return backUp(image.clusterId(), image.backups().origin());
+    RestoreOrigin origin = image.backups().origin();
+    return backUp(image.clusterId(), origin.with(origin.order(), false));
   }
 
   private Backup backUp(UUID cluster, RestoreOrigin origin) {
@@ -195,7 +197,7 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void a_restore_replaces_no_rehearsal_and_so_holds_no_work_while_one_runs() {
+  void a_finished_restore_also_replaces_abandoned_attempts() {
     Backup first = backUpNewCluster();
     start(LATEST);
     UUID staging = image.clusterId();
@@ -204,21 +206,21 @@ class StartupRestoreTest extends QuietPort {
     backUp(staging, ofStaging);
 
     assertEquals(last, start(order(last.clusterId(), Long.MAX_VALUE)));
-    assertEquals(List.of(last), image.backups().origin().replaced());
+    assertEquals(backUp(), start(LATEST));
   }
 
   @Test
-  void the_restore_of_an_unfinished_fork_can_be_rehearsed() {
+  void a_drill_can_restore_an_unfinished_fork() {
     Backup fork = backUp(new UUID(8, 8), RestoreOrigin.NONE.with(RestoreOrder.NONE, true));
 
     assertEquals(fork, start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true)));
   }
 
   @Test
-  void a_rehearsal_is_never_restored() {
+  void a_drill_is_never_restored() {
     Backup production = backUpNewCluster();
     start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true));
-    backUp();
+    backUp(image.clusterId(), image.backups().origin());
 
     assertEquals(production, start(LATEST));
   }
@@ -287,7 +289,7 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void an_unplanned_rehearsal_that_has_outlived_its_original_is_not_dropped_unasked() {
+  void the_writes_of_an_unfinished_restore_are_not_dropped_unasked() {
     Backup original = backUpNewCluster();
     start(LATEST);
     Backup moved = backUp(image.clusterId(), image.backups().origin().with(LATEST, true));
@@ -295,6 +297,7 @@ class StartupRestoreTest extends QuietPort {
     assertWaits("several clusters", LATEST);
     assertEquals(moved, start(order(moved.clusterId(), Long.MAX_VALUE)));
     assertEquals(original, start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true)));
-    assertEquals(backUp(original.clusterId(), RestoreOrigin.NONE), start(LATEST));
+    backUp(original.clusterId(), RestoreOrigin.NONE);
+    assertWaits("restore not finished", LATEST);
   }
 }

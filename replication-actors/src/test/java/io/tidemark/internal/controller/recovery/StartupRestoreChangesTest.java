@@ -139,11 +139,12 @@ class StartupRestoreChangesTest {
   }
 
   @Test
-  void the_restore_finishes_itself_once_and_keeps_the_level_of_the_backup() {
+  void a_finished_restore_is_not_repeated_and_keeps_the_level_of_the_backup() {
     restore(ORDER);
+    cluster.ask(new ControllerRequest.FinishRestore());
     start(1, ORDER);
 
-    assertFalse(backups().holdsWork());
+    assertFalse(backups().pausesSideEffects());
     assertEquals(Phase.NONE, backups().restore().phase());
     assertEquals(1, cluster.image.versions().level().number());
   }
@@ -152,7 +153,7 @@ class StartupRestoreChangesTest {
   void retention_waits_after_the_restore_of_an_earlier_time() {
     restore(new RestoreOrder("/store", NO_CLUSTER, 5, false));
 
-    assertFalse(backups().holdsWork());
+    assertTrue(backups().pausesSideEffects());
     assertEquals(Phase.OPEN, backups().restore().phase());
   }
 
@@ -164,22 +165,24 @@ class StartupRestoreChangesTest {
   }
 
   @Test
-  void a_rehearsal_outlasts_restarts_until_it_is_finished() {
-    restore(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true));
+  void side_effects_stay_paused_across_restarts_until_the_restore_is_finished() {
+    restore(ORDER);
     start(1, RestoreOrder.NONE);
 
     assertFalse(backups().isClosed());
-    assertTrue(backups().holdsWork());
+    assertTrue(backups().pausesSideEffects());
 
     cluster.ask(new ControllerRequest.FinishRestore());
 
-    assertFalse(backups().holdsWork());
+    assertFalse(backups().pausesSideEffects());
   }
 
   @Test
-  void a_fork_holds_its_work_like_a_rehearsal() {
+  void a_fork_starts_with_its_side_effects_paused() {
     restore(ORDER);
+    cluster.ask(new ControllerRequest.FinishRestore());
 
-    assertTrue(ForcedQuorumRecovery.forked(cluster.image, new UUID(8, 8)).backups().holdsWork());
+    assertTrue(
+        ForcedQuorumRecovery.forked(cluster.image, new UUID(8, 8)).backups().pausesSideEffects());
   }
 }

@@ -61,7 +61,7 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(
       names = "--finish",
       description =
-          "After a restore: lets retention, compaction and the expiry of groups run. Also ends a rehearsal.")
+          "Confirms a restore or a fork, and resumes timers, external calls, jobs, outboxes, projections, leader elections, retention and compaction.")
   private boolean finish;
 
   @Option(
@@ -110,7 +110,8 @@ public final class RestoreCommand implements Callable<Integer> {
           parameters.values().stream().allMatch(String::isEmpty),
           "--finish comes after a restore, and takes only --at");
       new BackupTaskClient(api).ask("DELETE", "restore");
-      System.out.println("Retention, compaction and the expiry of groups run again");
+      System.out.println(
+          "The restore is finished. Side effects, retention and compaction run again");
       return 0;
     }
     require(topic.isEmpty() == as.isEmpty(), "--topic and --as need each other");
@@ -118,10 +119,16 @@ public final class RestoreCommand implements Callable<Integer> {
     Backup used = new BackupTaskClient(api).run("PUT", "restore", parameters).backups().get(0);
     System.out.printf(
         "Restored %s as it was at %s%n"
-            + "Retention and compaction wait, so that you can check old records. Then run:%n"
+            + "%s%n%s, and then run:%n"
             + "  tidemark restore --at %s --finish%n",
         topic.isEmpty() ? "the cluster" : "topic '%s' under the name '%s',".formatted(topic, as),
         used.time(),
+        topic.isEmpty()
+            ? "Timers, external calls, jobs, outboxes, projections, leader elections, retention and compaction are paused."
+            : "Retention and compaction of this topic are paused.",
+        topic.isEmpty()
+            ? "Check the data, make sure that the original cluster is shut down"
+            : "Check the data",
         api.at());
     return 0;
   }

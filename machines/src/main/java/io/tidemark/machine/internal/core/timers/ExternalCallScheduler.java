@@ -128,7 +128,7 @@ final class ExternalCallScheduler {
         window.calls < window.limit
             && (window.bytes < ASSURED_BYTES || timers.hasRoom(window.bytes));
     TimerIndexEntry first = hasRoom ? timers.firstCall(callClass) : null;
-    return first != null && first.atMs() <= byMs && !host.holdsCalls() ? first : null;
+    return first != null && first.atMs() <= byMs ? first : null;
   }
 
   private Window windowOf(int callClass) {

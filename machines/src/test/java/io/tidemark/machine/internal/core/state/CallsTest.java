@@ -7,8 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.LengthPrefixedList;
-import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.Effect;
@@ -238,14 +236,14 @@ class CallsTest {
 
   @Test
   void a_leader_that_cannot_commit_leaves_its_backlog_to_the_next_one() {
-    leaders.setRehearsal(true);
+    leaders.setSideEffectsPaused(true);
     for (int i = 0; i < 500; i++) {
       act("m" + i, it -> it.call("mail", new Mail()));
     }
     leaders.pass(100);
 
     leaders.commits = false;
-    leaders.setRehearsal(false);
+    leaders.setSideEffectsPaused(false);
     leaders.pass(1_000);
     leaders.commits = true;
     orders.elect();
@@ -336,13 +334,13 @@ class CallsTest {
   @Test
   void a_new_leader_discards_no_timer_that_it_has_not_tried() {
     act("a", it -> it.startTimerAt("deadline", new Expire(), Instant.EPOCH));
-    leaders.setRehearsal(true);
+    leaders.setSideEffectsPaused(true);
     leaders.pass(100);
     orders.elect();
     leaders.pass(100);
 
     assertFalse(discard("deadline"));
-    leaders.setRehearsal(false);
+    leaders.setSideEffectsPaused(false);
     assertEnds("expired", 0);
   }
 
@@ -428,26 +426,14 @@ class CallsTest {
   }
 
   @Test
-  void calls_also_wait_after_a_restore_that_is_no_rehearsal() {
-    leaders.change(new MetadataRecord.TopicRestored(orders.id.topicId(), false));
-    charge("a");
-    leaders.pass(5_000);
-    assertEquals(0, charges.size());
-
-    leaders.change(new MetadataRecord.RestoreChanged(RestoreState.NONE));
-    leaders.pass(50);
-    assertEquals(1, charges.size());
-  }
-
-  @Test
   void calls_wait_until_a_restore_is_finished() {
-    leaders.setRehearsal(true);
+    leaders.setSideEffectsPaused(true);
     charge("a");
     orders.restart();
     leaders.pass(5_000);
     assertEquals(0, charges.size());
 
-    leaders.setRehearsal(false);
+    leaders.setSideEffectsPaused(false);
     leaders.pass(50);
     answer(0, "paid");
 

@@ -70,7 +70,8 @@ final class ClusterDiagnosis {
     }
     if (restore.cancelled()) {
       found.add(
-          Kind.RESTORE_CANCELLED.of("The restore was cancelled, so the cluster serves no calls."));
+          Kind.RESTORE_CANCELLED.of(
+              "The restore was cancelled, so the cluster serves no requests."));
     } else if (restore.running()) {
       found.add(
           Kind.RESTORING.of(
@@ -79,18 +80,18 @@ final class ClusterDiagnosis {
     } else if (view.image().backups().isClosed()) {
       found.add(
           Kind.RESTORE_PENDING.of(
-              "The cluster serves no calls until tidemark.restore.from has filled it."));
-    } else if (view.image().backups().holdsWork()) {
+              "The cluster serves no requests until tidemark.restore.from has filled it."));
+    } else if (view.image().backups().pausesSideEffects()) {
       found.add(
           Kind.RESTORE_UNFINISHED.of(
-              "Timers, calls, jobs, outboxes, projections%s wait, because this cluster is a rehearsal: by its settings, as a fork, or because the original still ran.",
+              "Timers, external calls, jobs, outboxes, projections%s are paused until you confirm this restored or forked cluster.",
               view.image().backups().topics().isEmpty()
                   ? " and elections"
                   : ", elections, retention and compaction"));
     } else if (!view.image().backups().topics().isEmpty()) {
       found.add(
           Kind.RESTORE_UNFINISHED.of(
-              "Retention and compaction wait in %s, because a restore is not finished. Restored machines make no calls to the outside.",
+              "Retention and compaction wait in %s, because a restore is not finished.",
               QuantityFormatter.count(view.image().backups().topics().size(), "topic")));
     }
   }

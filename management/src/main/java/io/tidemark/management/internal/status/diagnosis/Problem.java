@@ -124,7 +124,7 @@ public record Problem(Kind kind, Severity severity, String summary, String text,
         "Check the store, and end transactions that hang. All partitions need a leader. 'tidemark backup' shows what a backup waits for."),
     RESTORE_UNFINISHED(
         Severity.WARNING,
-        "Check the restored data, and raise the retention of old records that you need. Then run 'tidemark restore --finish'."),
+        "Check the restored data, and raise the retention of old records that you need. If the whole cluster was restored or forked, make sure that the original cannot do the same work. Then run 'tidemark restore --finish'."),
     GROUP_STALLED(
         Severity.WARNING,
         "Read the consumer's log, and look at that record. The consumer hangs, fails on the record, or does not commit."),

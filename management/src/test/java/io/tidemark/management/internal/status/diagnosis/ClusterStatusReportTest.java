@@ -150,7 +150,7 @@ class ClusterStatusReportTest {
   void a_fork_holds_its_work_but_not_its_retention() {
     apply(new MetadataRecord.OriginChanged(RestoreOrigin.NONE.with(RestoreOrder.NONE, true)));
 
-    assertOnly(Kind.RESTORE_UNFINISHED, "projections and elections wait");
+    assertOnly(Kind.RESTORE_UNFINISHED, "projections and elections are paused");
   }
 
   private void assertOnly(Kind kind, String text) {

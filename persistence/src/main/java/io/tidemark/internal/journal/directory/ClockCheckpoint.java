@@ -1,0 +1,43 @@
+package io.tidemark.internal.journal.directory;
+
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * What a node remembers about its clock across restarts. A single node pauses time-based deletion
+ * for a while after its clock has jumped ahead. The checkpoint lets it notice a jump that happened
+ * while it was down, and continue a pause instead of starting it again.
+ *
+ * @param trustedTimeMs the time without any jump that is not accepted yet, in ms since the epoch
+ * @param pausedMs how long the node has run with deletion paused; 0 if there is no pause
+ */
+public record ClockCheckpoint(long trustedTimeMs, long pausedMs) {
+  /** Stands in for an unreadable checkpoint. Any current time then counts as a jump. */
+  public static final ClockCheckpoint UNKNOWN = new ClockCheckpoint(0, 0);
+
+  private static final long TIME_STEP_MS = 600_000;
+  private static final long PAUSE_STEP_MS = 10_000;
+
+  /** Returns whether this checkpoint differs enough from the stored one to be worth a write. */
+  public boolean supersedes(ClockCheckpoint stored) {
+    return Math.abs(trustedTimeMs - stored.trustedTimeMs) > TIME_STEP_MS
+        || Math.abs(pausedMs - stored.pausedMs) >= PAUSE_STEP_MS;
+  }
+
+  String format() {
+    return Instant.ofEpochMilli(trustedTimeMs)
+        + (pausedMs == 0 ? "" : " " + Duration.ofMillis(pausedMs));
+  }
+
+  static ClockCheckpoint parse(String text) {
+    String[] fields = text.split(" ", 2);
+    try {
+      return new ClockCheckpoint(
+          Instant.parse(fields[0]).toEpochMilli(),
+          fields.length == 1 ? 0 : Duration.parse(fields[1]).toMillis());
+    } catch (DateTimeException | ArithmeticException damaged) {
+      return UNKNOWN;
+    }
+  }
+}
