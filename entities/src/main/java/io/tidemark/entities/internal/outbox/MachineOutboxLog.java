@@ -26,6 +26,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -144,7 +145,8 @@ public final class MachineOutboxLog implements OutboxLog {
     if (payload == null) {
       return CompletableFuture.completedFuture(new Read(next, record.leaderEpoch(), List.of()));
     }
-    String id = StandardCharsets.UTF_8.decode(record.key().duplicate()).toString();
+    String id =
+        StandardCharsets.UTF_8.decode(Objects.requireNonNull(record.key()).duplicate()).toString();
     long sequenceNr = StreamLinkHeader.in(record.headers()).number();
     var event =
         new MachineEvent<>(

@@ -36,6 +36,7 @@ import java.util.Set;
 record StoreDirectory(Path path, DirectoryStream<Path> entries) implements Closeable {
 
   /** Follows links, because the operator has configured this path. */
+  @SuppressWarnings("StreamResourceLeak") // Closing the result closes the stream.
   static StoreDirectory openRoot(Path root) throws IOException {
     return new StoreDirectory(root, Files.newDirectoryStream(root.resolve(".")));
   }
