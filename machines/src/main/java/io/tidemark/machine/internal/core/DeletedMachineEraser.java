@@ -21,8 +21,6 @@ import java.util.function.Consumer;
  */
 record DeletedMachineEraser<S>(
     MachineHostComponents<S> parts, MachineWriter<S> writer, ReplicatedStateLog log) {
-  static final String TIMER = "tidemark.erase";
-
   private static final String EVENTS = "deletion";
 
   /** A snapshot has replaced the events, and the tombstone waits for the next version. */
@@ -52,7 +50,11 @@ record DeletedMachineEraser<S>(
 
   private TimerRecord timer(String id, String command, long delayMs) {
     var timer =
-        new MachineLogic.Timer(TIMER, new Payload(command, LengthPrefixedList.NONE), delayMs, -1);
+        new MachineLogic.Timer(
+            MachineHostComponents.ERASE_TIMER,
+            new Payload(command, LengthPrefixedList.NONE),
+            delayMs,
+            -1);
     return new TimerRecord(id, timer, parts.stopwatch.read());
   }
 

@@ -22,6 +22,9 @@ import java.util.UUID;
 
 /** The parts of a {@link MachineHost} that outlast a leadership, and that its leaders use. */
 public final class MachineHostComponents<S> {
+  /** The key of the timer that erases a machine whose deletion had to wait. */
+  static final String ERASE_TIMER = "tidemark.erase";
+
   public final MachineLogic<S> logic;
   public final ReplicatedStateContext host;
   final MachineProblems problems;
@@ -69,9 +72,9 @@ public final class MachineHostComponents<S> {
   /**
    * Returns the committed state that handlers see, or null if the machine must be loaded first.
    *
-   * <p>A machine that was deleted during a rollback keeps its records until {@link
-   * DeletedMachineEraser} removes them. Those records yield the former empty state, but the machine
-   * must already count as new, because a request can arrive before the eraser's timer fires.
+   * <p>A machine that was deleted during a rollback keeps its records until a timer removes them.
+   * Those records yield the former empty state, but the machine must already count as new, because
+   * a request can arrive before that timer fires.
    */
   MachineState<S> findCommitted(String id) {
     MachineState<S> tip = store.find(id);
@@ -81,7 +84,7 @@ public final class MachineHostComponents<S> {
             && timers.size() > 0
             && tip.otherVersion() < logic.settings().version()
             && store.empty.isFromFormerRelease(tip)
-            && timers.has(id, DeletedMachineEraser.TIMER)
+            && timers.has(id, ERASE_TIMER)
             && store.empty.wasEmptyForWriter(tip);
     return isDeleted ? store.empty.of(id) : tip;
   }

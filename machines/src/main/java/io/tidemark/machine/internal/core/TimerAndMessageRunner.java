@@ -103,7 +103,7 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
       ReceivedMessage message = ParkedMessages.read(timer);
       run(timer.id(), key, message.envelope().payload(), timer.cancellation(), message);
       parked.removeFirst(timer.id(), key, log);
-    } else if (key.equals(DeletedMachineEraser.TIMER)) {
+    } else if (key.equals(MachineHostComponents.ERASE_TIMER)) {
       parts.guard.requireAllowed(nameOf(timer.id(), key));
       erasure.finish(leader.newest(timer.id()), timer, leader::appendTimer);
     } else {
