@@ -77,6 +77,8 @@ final class PartitionFeed {
   private final InitialGroupOffsets first;
   private final boolean commitsInGroup;
 
+  private final boolean commits;
+
   /** Whether its group commits, and has {@code offset-reset = latest}. */
   private final boolean usesInitialGroupOffsets;
 
@@ -125,6 +127,7 @@ final class PartitionFeed {
     this.memory = shared.memory();
     this.consumer = shared.consumer();
     this.first = shared.first();
+    this.commits = shared.commits();
     this.commitsInGroup = shared.commits() && assigned != null;
     this.usesInitialGroupOffsets =
         commitsInGroup && settings.offsetReset() == ConsumerSettings.OffsetReset.LATEST;
@@ -319,8 +322,11 @@ final class PartitionFeed {
         .handle(
             (served, failure) -> {
               if (failure != null) {
-                return recoverPosition(reader, from, failure)
-                    .thenCompose(place -> rewindGroup(from, place))
+                Throwable cause =
+                    failure instanceof CompletionException ? failure.getCause() : failure;
+                boolean isForeign = cause instanceof OffsetOutOfRangeException it && it.isForeign();
+                return recoverPosition(reader, from, requireNonNull(cause))
+                    .thenCompose(place -> rewindGroup(from, place, isForeign))
                     .thenApply(place -> Pair.create(place, Optional.<Fetched>empty()));
               }
               if (id == null) {
@@ -360,8 +366,7 @@ final class PartitionFeed {
 
   /** Handles a log that does not have the next offset to read. */
   private CompletionStage<ReadPosition> recoverPosition(
-      PartitionReader reader, ReadPosition from, Throwable thrown) {
-    Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+      PartitionReader reader, ReadPosition from, Throwable failure) {
     if (failure instanceof LogTruncationException truncated
         && settings.offsetReset() != ConsumerSettings.OffsetReset.FAIL) {
       long next = truncated.divergesAt();
@@ -370,7 +375,7 @@ final class PartitionFeed {
           new ReadPosition(next, truncated.lastEpoch()));
     }
     if (failure instanceof OffsetOutOfRangeException outOfRange) {
-      return (usesInitialGroupOffsets
+      return (usesInitialGroupOffsets && !outOfRange.isForeign()
               ? nearest(reader, from.offset())
               : byPolicy(reader, outOfRange))
           .thenCompose(
@@ -382,14 +387,22 @@ final class PartitionFeed {
     return CompletableFuture.failedFuture(failure);
   }
 
-  /** A group's offset beyond the log's end would make each restart skip the new records. */
+  /**
+   * Replaces a group's offset that would do harm if it stayed. An offset beyond the log's end would
+   * make each restart skip the new records. The higher leader epoch of an offset from another
+   * cluster would make all later commits look outdated.
+   */
   private synchronized CompletionStage<ReadPosition> rewindGroup(
-      ReadPosition from, ReadPosition to) {
+      ReadPosition from, ReadPosition to, boolean isForeign) {
     // Do not commit once records have been emitted, because they may not be processed yet.
-    if (!commitsInGroup || to.offset() >= from.offset() || emitted.get() != NOTHING) {
+    if (emitted.get() != NOTHING
+        || !(isForeign || (commitsInGroup && to.offset() < from.offset()))) {
       return CompletableFuture.completedFuture(to);
     }
     start = new StartPosition.At(to.offset(), to.lastEpoch());
+    if (!commits || id == null) {
+      return CompletableFuture.completedFuture(to);
+    }
     return consumer
         .rewind(this::isStopped, new CommittedOffset(id, to.offset(), to.lastEpoch()))
         .thenApply(done -> to);

@@ -284,6 +284,8 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       }
     } else if (effect instanceof ReaderEffect.OutOfRange outOfRange) {
       fail(new OffsetOutOfRangeException(topic, partition, outOfRange.offset()));
+    } else if (effect instanceof ReaderEffect.ForeignOffset foreign) {
+      fail(new OffsetOutOfRangeException(topic, partition, foreign));
     } else if (effect instanceof ReaderEffect.Truncated truncated) {
       fail(new LogTruncationException(new TopicPartition(topic, partition), truncated));
     } else if (effect instanceof ReaderEffect.Rejected refused) {

@@ -219,6 +219,8 @@ final class ReaderClient {
         deliveredOffset(deliver.offset());
       } else if (effect instanceof ReaderEffect.OutOfRange outOfRange) {
         outOfRange(outOfRange.offset());
+      } else if (effect instanceof ReaderEffect.ForeignOffset foreign) {
+        outOfRange(foreign.offset());
       } else if (effect instanceof ReaderEffect.Truncated truncated) {
         truncated(truncated.divergesAt(), truncated.lastEpoch());
       } else if (effect instanceof ReaderEffect.Rejected refused) {

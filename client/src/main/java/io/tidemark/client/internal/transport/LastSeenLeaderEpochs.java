@@ -5,10 +5,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The newest leader epoch of each partition that the client has read, committed or received in
- * metadata. Metadata with an older epoch names a deposed leader, whose answers about offsets must
- * be ignored (KIP-320). All readers of a client share this object, so that a new reader does not
- * use an older leader.
+ * The newest leader epoch of each partition that the client has received in metadata. Metadata with
+ * an older epoch names a deposed leader, whose answers about offsets must be ignored (KIP-320). All
+ * readers of a client share this object, so that a new reader does not use an older leader.
  */
 public final class LastSeenLeaderEpochs {
   private final Map<PartitionId, Integer> newest = new ConcurrentHashMap<>();

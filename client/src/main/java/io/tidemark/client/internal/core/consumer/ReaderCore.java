@@ -30,8 +30,10 @@ import java.util.UUID;
  * rack (KIP-392). If that replica fails, the reader returns to the leader, which alone can decide
  * that an offset is out of range. If the leader's disk fails, the reader tries the other replicas.
  *
- * <p>Invariant: the reader never asks a leader with an older epoch than it has read, or than its
- * group has committed (KIP-320). A deposed leader may still respond, but its log may end too early.
+ * <p>Invariant: the reader never fetches from a leader with an older epoch than it has read, or
+ * than its group has committed (KIP-320). A deposed leader may still respond, but its log may end
+ * too early. If no newer leader appears, the reader has the known leader confirm its leadership.
+ * Success shows that the position's epoch comes from another cluster.
  */
 public class ReaderCore {
   private static final long LOOKUP_NANOS = 200_000_000;
@@ -122,14 +124,13 @@ public class ReaderCore {
       readFrom = null;
       return List.of(new ReaderEffect.OutOfRange(offset));
     }
-    notBefore(lastEpoch);
     pendingRead = new PendingRead.Records(offset, lastEpoch, maxBytes);
     return step(now);
   }
 
   /**
-   * Records that this leader epoch was read or committed, here or by others. Leaders of older
-   * epochs are then ignored.
+   * Records that this leader epoch has appeared in metadata, here or at another reader. Leaders of
+   * older epochs are then ignored.
    */
   public void notBefore(int leaderEpoch) {
     leastEpoch = Math.max(leastEpoch, leaderEpoch);
@@ -216,7 +217,10 @@ public class ReaderCore {
   private ReplicaRequest<?> request(int broker, long now) {
     PartitionId id = new PartitionId(topicId, partition);
     int epoch = state.leaderEpoch();
-    if (pendingRead instanceof PendingRead.Records records) {
+    if (isPositionAhead()) {
+      // A leader answers this only after the other replicas have confirmed that it still leads.
+      return new ListOffsetsRequest(id, epoch, Position.LATEST, -1);
+    } else if (pendingRead instanceof PendingRead.Records records) {
       return FetchRequest.reader(id, epoch, records.offset(), MAX_WAIT_MS, records.maxBytes())
           .after(broker == state.leader() ? records.lastEpoch() : -1)
           .in(now >= leaderOnlyUntil && broker == state.leader() ? rack : "")
@@ -233,9 +237,22 @@ public class ReaderCore {
     return state.leaderEpoch() < leastEpoch;
   }
 
+  private int positionEpoch() {
+    return pendingRead instanceof PendingRead.Records records ? records.lastEpoch() : -1;
+  }
+
+  /** Returns whether the caller's position has a newer epoch than the known leader. */
+  protected boolean isPositionAhead() {
+    return state.leaderEpoch() < positionEpoch();
+  }
+
   private int broker(long now) {
     if (state == null || isLeaderEpochStale()) {
       return -1;
+    }
+    if (isPositionAhead()) {
+      // Usually the metadata is only late, so allow time for news of a failover first.
+      return now - unansweredSince >= WARN_AFTER_NANOS ? state.leader() : -1;
     }
     if (isFixed()) {
       return state.replicas().contains(onlyBroker) ? onlyBroker : -1;
@@ -308,6 +325,11 @@ public class ReaderCore {
     if (response instanceof FetchResponse fetch
         && pendingRead instanceof PendingRead.Records asked) {
       return fetched(asked, fetch, now);
+    } else if (response instanceof ListOffsetsResponse check
+        && check.error() == ErrorCode.NONE
+        && pendingRead instanceof PendingRead.Records asked) {
+      settled();
+      return List.of(new ReaderEffect.ForeignOffset(asked.offset(), asked.lastEpoch()));
     } else if (response instanceof ListOffsetsResponse list) {
       return listed(list, now);
     } else if (response instanceof DeleteRecordsResponse deletion
@@ -462,12 +484,12 @@ public class ReaderCore {
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
           "this topic or partition does not exist; create it, or check the name");
     }
-    if (isLeaderEpochStale()) {
+    if (isLeaderEpochStale() || isPositionAhead()) {
       return new ReaderEffect.ReadError(
           ErrorCode.UNKNOWN_LEADER_EPOCH,
           ("records of leader epoch %s were read before, but the brokers that answer only know epoch %s;"
-                  + " check that all brokers run and can be reached, or reset an offset that was copied from another cluster")
-              .formatted(leastEpoch, state.leaderEpoch()));
+                  + " check that all brokers run and can be reached")
+              .formatted(Math.max(leastEpoch, positionEpoch()), state.leaderEpoch()));
     }
     if (isFixed() && !state.replicas().contains(onlyBroker)) {
       return new ReaderEffect.ReadError(

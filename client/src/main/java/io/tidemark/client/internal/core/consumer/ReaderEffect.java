@@ -28,6 +28,12 @@ public sealed interface ReaderEffect {
   record OutOfRange(long offset) implements ReaderEffect {}
 
   /**
+   * The caller's position has a leader epoch that this partition has never reached, so it was
+   * probably copied from another cluster.
+   */
+  record ForeignOffset(long offset, int lastEpoch) implements ReaderEffect {}
+
+  /**
    * The last records that were read are no longer in the log, because an unclean leader has
    * replaced them (KIP-320).
    *

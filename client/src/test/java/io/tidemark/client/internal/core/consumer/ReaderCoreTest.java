@@ -10,6 +10,7 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.record.RecordBatch;
@@ -354,5 +355,29 @@ class ReaderCoreTest {
 
     assertEquals(
         List.of(new ReaderEffect.Deliver(answer, 1)), reader.answered(first, answer, 4_000 * MS));
+  }
+
+  private List<ReaderEffect> readAheadOfLeaderThatAnswers(ErrorCode error) {
+    reader.read(20, 9, 100, 0);
+    reader.described(TOPIC, led(1, 3), 1);
+    ReaderEffect.Send check = fetchIn(reader.timePassed(5_000 * MS));
+    assertEquals(Position.LATEST, ((ListOffsetsRequest) check.request()).position());
+    var response = new ListOffsetsResponse(error, 50, -1, new FetchResponse.CurrentLeader(1, 3));
+    return reader.answered(check.requestId(), response, 5_001 * MS);
+  }
+
+  @Test
+  void an_offset_with_a_higher_epoch_than_the_confirmed_leader_is_rejected_and_can_be_reset() {
+    assertEquals(
+        List.of(new ReaderEffect.ForeignOffset(20, 9)),
+        readAheadOfLeaderThatAnswers(ErrorCode.NONE));
+    assertEquals(0, offsetIn(reader.read(0, -1, 100, 5_002 * MS)));
+  }
+
+  @Test
+  void a_leader_that_cannot_confirm_its_leadership_causes_no_reset() {
+    readAheadOfLeaderThatAnswers(ErrorCode.OFFSET_NOT_AVAILABLE);
+
+    assertEquals(20, offsetIn(reader.described(TOPIC, led(2, 9), 6_000 * MS)));
   }
 }

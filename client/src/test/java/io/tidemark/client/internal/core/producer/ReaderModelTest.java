@@ -11,6 +11,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.record.RecordBatch;
@@ -116,7 +117,9 @@ class ReaderModelTest {
       return isCredulous
           ? new ReaderCore(0, -1, "") {
             @Override
-            public void notBefore(int leaderEpoch) {}
+            protected boolean isPositionAhead() {
+              return false;
+            }
           }
           : new ReaderCore(0, -1, "");
     }
@@ -212,6 +215,10 @@ class ReaderModelTest {
         } else if (effect instanceof ReaderEffect.Send send) {
           Leader at = leaderAt(send.broker());
           ErrorCode error = errorOf(at, send.broker(), send.request().leaderEpoch());
+          if (at.epoch() < epoch
+              && ((ListOffsetsRequest) send.request()).position() == Position.LATEST) {
+            error = ErrorCode.OFFSET_NOT_AVAILABLE; // A deposed leader fails its leadership check.
+          }
           ListOffsetsResponse response =
               new ListOffsetsResponse(
                   error, at.start(), -1, new FetchResponse.CurrentLeader(at.id(), at.epoch()));
@@ -229,6 +236,8 @@ class ReaderModelTest {
             assertThat(position).as("a position that is out of range").isLessThan(start);
           }
           perform(reader.find(Position.EARLIEST, -1, now));
+        } else if (effect instanceof ReaderEffect.ForeignOffset) {
+          throw new AssertionError("the position is from this log: " + effect);
         } else if (effect instanceof ReaderEffect.Truncated truncated) {
           truncations++;
           assertThat(truncated.divergesAt()).as(truncated::toString).isLessThan(position);
