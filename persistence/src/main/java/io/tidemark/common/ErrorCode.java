@@ -382,7 +382,8 @@ public enum ErrorCode {
   /**
    * Between nodes: an election message names a directory ID or voter set that does not match the
    * receiver's, for example after a disk was replaced. The message was rejected. If this persists,
-   * check the voters with {@code tidemark status}.
+   * check the voters with {@code tidemark status}. A controller that lists only itself as a voter
+   * also rejects new nodes with this error.
    */
   INCONSISTENT_VOTER_SET(94, false),
 

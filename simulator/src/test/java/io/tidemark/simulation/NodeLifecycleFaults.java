@@ -58,6 +58,9 @@ public final class NodeLifecycleFaults implements Workload {
 
   @Override
   public void start(SeededRandom random) {
+    if (sim.mix.has(SimulationFeature.GROWTH)) {
+      reconfigureFirstNodeLater(random);
+    }
     for (SimulatedNode node : sim.nodes().subList(0, FIRST_NODES)) {
       if (!node.hasJoined) {
         sim.scheduler.add(
@@ -70,7 +73,25 @@ public final class NodeLifecycleFaults implements Workload {
     }
   }
 
-  /** The first node lists only itself until it has formed the cluster, as the status advises. */
+  /** The cluster can grow only after the first node has restarted with the full list of voters. */
+  private void reconfigureFirstNodeLater(SeededRandom random) {
+    SimulatedNode first = sim.node(1);
+    sim.scheduler.add(
+        sim.now + 200 * MS + random.below(1_000 * MS),
+        VirtualTimeScheduler.Kind.FAULT,
+        first.id,
+        "the first node gets the full list of voters",
+        () -> {
+          if (sim.invariants.image().nextOffset() == 0) {
+            reconfigureFirstNodeLater(random);
+          } else if (first.isUp()) {
+            first.crash();
+            first.start();
+          }
+        });
+  }
+
+  /** The first node lists only itself until it has formed the cluster. */
   List<String> listedVoters(SimulatedNode node) {
     boolean isFirstStart = node.id == 1 && sim.invariants.image().nextOffset() == 0;
     return sim.mix.has(SimulationFeature.GROWTH) && isFirstStart

@@ -68,12 +68,19 @@ public final class Operator {
 
   /**
    * Starts additional nodes and returns their IDs. From its next start, every node is configured
-   * with the first three nodes as voters.
+   * with the first three nodes as voters. A cluster cannot grow while its only node lists only
+   * itself as a voter, so that node is restarted as well.
    */
   public List<Integer> addNodes(int count) {
+    List<Integer> before = List.copyOf(cluster.ids());
     List<Integer> added = Stream.generate(cluster.nodes()::add).limit(count).toList();
     cluster.forgetClient();
-    start(added);
+    if (before.size() == 1 && count > 0) {
+      cluster.stop(before.get(0));
+      start(cluster.ids());
+    } else {
+      start(added);
+    }
     return added;
   }
 

@@ -297,13 +297,19 @@ public class BrokerCore {
         && (refusal.error() == ErrorCode.INCONSISTENT_CLUSTER_ID
             || refusal.error() == ErrorCode.UNSUPPORTED_VERSION
             || refusal.error() == ErrorCode.FENCED_INSTANCE_ID
-            || refusal.error() == ErrorCode.DUPLICATE_BROKER_REGISTRATION)) {
+            || isTemporary(refusal.error()))) {
       lastRefusal = refusal;
       out.add(new Report(true, "the controller rejects this broker: " + refusal.message()));
-      if (refusal.error() != ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
+      if (!isTemporary(refusal.error())) {
         out.add(new BrokerEffect.RegistrationRejected(refusal.error(), refusal.message()));
       }
     }
+  }
+
+  /** These rejections end when another node stops or restarts, so this broker keeps retrying. */
+  private static boolean isTemporary(ErrorCode rejection) {
+    return rejection == ErrorCode.DUPLICATE_BROKER_REGISTRATION
+        || rejection == ErrorCode.INCONSISTENT_VOTER_SET;
   }
 
   /** Creates an internal topic when a client first asks for it. */

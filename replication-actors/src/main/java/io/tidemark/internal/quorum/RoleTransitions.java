@@ -145,7 +145,7 @@ class RoleTransitions {
       become(FORMING, step);
       bootstrap = new QuorumBootstrap(me);
       deadline = step.now();
-      if (me.namesOnlyItself() && me.bootstrap() == QuorumMember.Bootstrap.TOGETHER) {
+      if (me.bootstrapsAlone()) {
         bootstrap.formAloneAt(step.now() + settings.singleNodeBootstrapDelayNanos());
       }
       form(bootstrap.ifAloneAndDue(step.now()), step);

@@ -54,6 +54,7 @@ class TutorialGrowsTest {
   private Path dir;
 
   private NodeProcesses nodes;
+  private int listedVoters = 1;
 
   @Test
   void the_service_grows_from_one_node_to_three_and_survives_the_loss_of_the_first()
@@ -66,8 +67,12 @@ class TutorialGrowsTest {
       awaitStatus(1, "Node 1 is alone");
       buyForAll(1, 1);
 
+      listedVoters = 3;
       nodes.start(2, List.of());
       nodes.start(3, List.of());
+      Polling.untilContains(() -> Files.readString(nodes.logOf(2)), "the cluster cannot grow yet");
+      nodes.stop(1);
+      nodes.start(1, List.of());
       buyForAll(1, 2);
       awaitStatus(1, "\"healthy\":true");
       nodes.kill(1);
@@ -133,17 +138,22 @@ class TutorialGrowsTest {
   }
 
   private List<String> options(int id) {
-    return List.of(
-        "-Dconfig.file=" + SOURCES.resolve("resources/application.conf"),
-        "-Dnode=" + id,
-        "-Dtickets.port=" + servicePort(id),
-        "-Dtidemark.storage.directory=" + nodes.dataOf(id),
-        "-Dtidemark.controller.voters.0=" + nodes.addresses().get(0),
-        "-Dakka.remote.artery.canonical.port=" + nodes.arteryPortOf(id),
-        "-Dakka.management.http.hostname=127.0.0.1",
-        "-Dakka.management.http.port=" + nodes.httpOf(id).split(":")[1],
-        "-Dakka.extensions.0=" + Service.class.getName(),
-        "-Dakka.actor.serializers.jackson-json=" + Json.class.getName());
+    List<String> options =
+        new ArrayList<>(
+            List.of(
+                "-Dconfig.file=" + SOURCES.resolve("resources/application.conf"),
+                "-Dnode=" + id,
+                "-Dtickets.port=" + servicePort(id),
+                "-Dtidemark.storage.directory=" + nodes.dataOf(id),
+                "-Dakka.remote.artery.canonical.port=" + nodes.arteryPortOf(id),
+                "-Dakka.management.http.hostname=127.0.0.1",
+                "-Dakka.management.http.port=" + nodes.httpOf(id).split(":")[1],
+                "-Dakka.extensions.0=" + Service.class.getName(),
+                "-Dakka.actor.serializers.jackson-json=" + Json.class.getName()));
+    for (int i = 0; i < listedVoters; i++) {
+      options.add("-Dtidemark.controller.voters." + i + "=" + nodes.addresses().get(i));
+    }
+    return options;
   }
 
   /** Starts the tutorial's service. As an extension, it opens the management port. */

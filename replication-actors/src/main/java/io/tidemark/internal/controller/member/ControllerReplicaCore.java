@@ -120,6 +120,12 @@ public class ControllerReplicaCore {
     } else if (request instanceof ControllerRequest.ResignController resign) {
       answer.accept(new ControllerResponse.Done(ErrorCode.NONE));
       give(new QuorumInput.DiskHangs(resign.brokerId()));
+    } else if (isActive() && isUnsafeGrowth(request)) {
+      answer.accept(
+          refuse(
+              ErrorCode.INCONSISTENT_VOTER_SET,
+              "the cluster cannot grow yet, because node %s lists only itself in tidemark.controller.voters and would form a second cluster if it lost its disk. List three nodes in that setting and restart node %1$s. The new node then joins automatically",
+              me.self()));
     } else if (isActive() && isForBackups) {
       port.askBackups(request, answer);
     } else if (isActive() && request instanceof ControllerRequest.AddVoter add) {
@@ -135,6 +141,22 @@ public class ControllerReplicaCore {
       // The controller refuses each request while it is not active.
       control(new ControllerInput.Requested(pending.remember(answer), request));
     }
+  }
+
+  /**
+   * Returns whether the request would give the cluster another node with storage while this node's
+   * settings list only itself. With those settings, this node cannot tell the loss of its disk from
+   * a first start, so it would form a second, empty cluster if the other nodes were down.
+   */
+  private boolean isUnsafeGrowth(ControllerRequest request) {
+    if (!me.bootstrapsAlone() || !(request instanceof ControllerRequest.RegisterBroker broker)) {
+      return false;
+    }
+    int id = broker.brokerId();
+    MetadataImage image = metadata.image();
+    boolean hadStorage =
+        image.brokers().containsKey(id) && image.nodes().of(id).mode() != NodeState.Mode.NO_STORAGE;
+    return id != me.self() && !broker.withoutStorage() && !hadStorage;
   }
 
   private void addVoter(int id, Consumer<ControllerResponse> answer) {

@@ -42,6 +42,13 @@ public record QuorumMember(
     return voterAddresses.equals(List.of(address));
   }
 
+  /**
+   * Returns whether this node, given an empty directory, forms a cluster without asking anybody.
+   */
+  public boolean bootstrapsAlone() {
+    return namesOnlyItself() && bootstrap == Bootstrap.TOGETHER;
+  }
+
   public boolean isAmongFirstVoters() {
     return voterAddresses.contains(address);
   }

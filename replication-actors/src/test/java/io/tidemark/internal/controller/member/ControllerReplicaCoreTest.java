@@ -9,6 +9,7 @@ import io.tidemark.internal.controller.ControllerCore;
 import io.tidemark.internal.controller.ControllerSettings;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataRecordCodec;
 import io.tidemark.internal.protocol.NodeIdentity;
@@ -271,5 +272,45 @@ class ControllerReplicaCoreTest {
     core.gate().rejected(peer(0, "host2:1", "host2:1"), "belongs to another cluster");
 
     assertEquals(givesUp, hasGivenUp);
+  }
+
+  private static ControllerRequest.RegisterBroker registrationOf(int id) {
+    UUID unique = new UUID(id, 0);
+    return BrokerFixtures.registration(
+        id, unique, unique, null, "host" + id + ":1", 0, "", 1 << 20, true, List.of());
+  }
+
+  private List<ErrorCode> errorsOnceActive(ControllerRequest request) {
+    waitForOthers();
+    core.wasRead(reads.remove());
+    core.requested(registrationOf(1), answer -> {});
+    List<ErrorCode> errors = new ArrayList<>();
+    core.requested(request, answer -> errors.add(answer.error()));
+    flush();
+    while (!reads.isEmpty()) {
+      core.wasRead(reads.remove());
+      flush();
+    }
+    return errors;
+  }
+
+  @Test
+  void a_cluster_does_not_grow_while_its_first_node_lists_only_itself() {
+    assertEquals(List.of(ErrorCode.INCONSISTENT_VOTER_SET), errorsOnceActive(registrationOf(2)));
+  }
+
+  @Test
+  void a_cluster_grows_once_its_first_node_lists_other_voters() {
+    disk.put(new LogEvent.VotersRecorded(List.of(new Voter(1, new UUID(1, 0), "host1:1"))));
+    startWith("host1:1", "host2:1", "host3:1");
+
+    assertEquals(List.of(ErrorCode.NONE), errorsOnceActive(registrationOf(2)));
+  }
+
+  @Test
+  void a_node_without_storage_may_join_a_node_that_lists_only_itself() {
+    assertEquals(
+        List.of(ErrorCode.NONE),
+        errorsOnceActive(BrokerFixtures.withoutStorage(registrationOf(2))));
   }
 }
