@@ -90,7 +90,8 @@ class QuorumDowningProviderTest {
       host(ready);
       ask(ready, "first");
       // Its ID is taken.
-      ActorSystem<Void> unready = beside(ready, 1, dir, kit.remotingAddresses());
+      ActorSystem<Void> unready =
+          beside(ready, 1, Map.of("tidemark.storage.directory", dir.toString()));
       try {
         host(unready);
         Cluster.get(unready).manager().tell(Join.create(ready.address()));
@@ -108,7 +109,7 @@ class QuorumDowningProviderTest {
 
   @Test
   @Tag("long")
-  void the_other_nodes_take_the_entities_of_the_only_voter(@TempDir Path dir) {
+  void the_other_nodes_take_the_entities_of_the_only_voter() {
     List<ActorSystem<Void>> others = new ArrayList<>();
     String quick =
         "tidemark.controller.session-timeout = 5 s, akka.cluster.failure-detector.acceptable-heartbeat-pause = 3 s";
@@ -118,7 +119,10 @@ class QuorumDowningProviderTest {
       host(voter);
       for (int id : List.of(2, 3)) {
         ActorSystem<Void> other =
-            beside(voter, id, dir.resolve("node-" + id), kit.remotingAddresses());
+            beside(
+                voter,
+                id,
+                Map.of("tidemark.broker.storage", false, "tidemark.storage.directory", ""));
         others.add(other);
         host(other);
         Tidemark.get(other).joinCluster(other::terminate);
@@ -137,20 +141,17 @@ class QuorumDowningProviderTest {
 
   /** A node like the other. */
   private static ActorSystem<Void> beside(
-      ActorSystem<?> other, int id, Path dir, List<String> voters) {
+      ActorSystem<?> other, int id, Map<String, Object> storage) {
     Config own =
         ConfigFactory.parseMap(
-            Map.of(
-                "akka.remote.artery.canonical.port",
-                FreePorts.find(1).get(0),
-                "tidemark.ports.client",
-                0,
-                "tidemark.broker.id",
-                id,
-                "tidemark.storage.directory",
-                dir.toString(),
-                "tidemark.controller.voters",
-                voters));
+                Map.of(
+                    "akka.remote.artery.canonical.port",
+                    FreePorts.find(1).get(0),
+                    "tidemark.ports.client",
+                    0,
+                    "tidemark.broker.id",
+                    id))
+            .withFallback(ConfigFactory.parseMap(storage));
     return ActorSystem.create(
         Behaviors.empty(), other.name(), own.withFallback(other.settings().config()));
   }
