@@ -462,7 +462,7 @@ class ReferenceJournalsTest {
         "jdbc",
         """
         insert into snapshot (persistence_id, sequence_number, created, snapshot_ser_id,
-          snapshot_ser_manifest, snapshot_payload) values ('Cart|1', 1, 1, 1, repeat('x', %s), '')"""
+          snapshot_ser_manifest, snapshot_payload) values ('Cart|1', 1, 1, 1, '', repeat('x', %s)::bytea)"""
             .formatted(Runtime.getRuntime().maxMemory() / 16));
 
     assertSays(
