@@ -191,6 +191,34 @@ class SourcesTest {
   }
 
   @Test
+  void every_logger_escapes_its_lines() {
+    assertEquals(
+        Set.of(
+            "internal.text.EscapingLogger",
+            // It escapes its own lines, and uses Akka's asynchronous logging.
+            "entities.internal.failover.FailoverActor"),
+        namesOf(
+            inNodes(
+                "(LoggerFactory|Logging|System)\\s*(\\.|::)getLogger|\\.printStackTrace\\(\\)"
+                    + "|(?<!EscapingLogger\\.of\\([\\w()]{1,30})\\.getLog\\(\\)")),
+        "Obtain loggers from EscapingLogger.of");
+  }
+
+  @Test
+  void the_command_line_escapes_its_output() {
+    Pattern print = Pattern.compile("System\\.(out|err)\\s*(\\.|::)(print|format)");
+    assertEquals(
+        // It clears the screen, and escapes the text that follows.
+        Set.of("internal.cli.admin.StatusCommand"),
+        namesOf(
+            SOURCES.stream()
+                // The demos show only data that they have written themselves.
+                .filter(it -> it.module().equals("tools") && !it.pkg().endsWith(".demo"))
+                .filter(it -> print.matcher(it.code()).find())),
+        "Print with EscapingPrinter");
+  }
+
+  @Test
   void the_apis_javadoc_cites_no_rule_without_a_link() {
     List<String> api = ProjectFiles.javaApiPackages();
     Pattern rule =

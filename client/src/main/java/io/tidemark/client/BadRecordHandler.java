@@ -5,6 +5,7 @@ import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
@@ -15,14 +16,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Handles the records of one stream that cannot be deserialized: logs them, and writes them to the
  * dead-letter topic. Not thread-safe.
  */
 final class BadRecordHandler {
-  private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
+  private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
 
   /** Limits the rate of log lines, because a topic may have very many such records. */
   private static final long LOG_NANOS = 1_000_000_000;

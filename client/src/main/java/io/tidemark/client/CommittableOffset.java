@@ -4,17 +4,17 @@ import akka.Done;
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.client.internal.consumer.OffsetGapDetector;
 import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.text.EscapingLogger;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The position of a consumed record. Once it is committed, the group resumes after that record. A
  * commit also covers all earlier records of the partition, so commit offsets in order.
  */
 public final class CommittableOffset implements Committable {
-  private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
+  private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
 
   private final TopicPartition partition;
   private final long offset;

@@ -13,11 +13,11 @@ import io.tidemark.client.internal.consumer.ConsumerRestarts;
 import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.text.EscapingLogger;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Provides sources that read topics, either alone or as a member of a consumer group. The API
@@ -44,7 +44,7 @@ public final class Consumer {
   /** More partitions than a cluster can have. */
   static final int MAX_PARTITIONS = 16_384;
 
-  private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
+  private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
 
   private Consumer() {}
 

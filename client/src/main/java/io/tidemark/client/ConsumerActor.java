@@ -30,6 +30,7 @@ import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.internal.protocol.group.GroupResponse.AssignedPartition;
 import io.tidemark.internal.protocol.metadata.PartitionState;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.BrokerMessage.AskGroup;
 import io.tidemark.internal.wire.BrokerMessage.GroupAnswered;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
@@ -296,8 +297,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         .errorsToReport(now())
         .forEach(
             problem ->
-                getContext()
-                    .getLog()
+                EscapingLogger.of(getContext().getLog())
                     .warn("consumer group '{}' is waiting: {}; it keeps trying", groupId, problem));
     topicDiscovery
         .timeoutError(now())
@@ -387,8 +387,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
                 || ended.failure() instanceof TransactionException
                 || ended.failure() instanceof ProducerException);
     if (ended.failure() != null && !systemEnds) {
-      getContext()
-          .getLog()
+      EscapingLogger.of(getContext().getLog())
           .error(
               "Consumer of {}{} stopped because its stream failed: {}. {}",
               describe(setup.subscription()),
@@ -554,7 +553,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     try {
       setup.feeds().complete();
     } catch (IllegalStateException e) {
-      getContext().getLog().debug("The consumer's stream has already ended");
+      EscapingLogger.of(getContext().getLog()).debug("The consumer's stream has already ended");
     }
   }
 
@@ -563,7 +562,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       setup.feeds().fail(failure);
     } catch (IllegalStateException e) {
       // StreamEnded follows, and makes the consumer leave its group.
-      getContext().getLog().debug("The consumer's stream ended before this failure", failure);
+      EscapingLogger.of(getContext().getLog())
+          .debug("The consumer's stream ended before this failure", failure);
     }
   }
 

@@ -27,6 +27,7 @@ import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.internal.dispatch.PreciseTimer;
 import io.tidemark.internal.protocol.controller.ControllerRequest.InitProducerId;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.BrokerMessage.AskController;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.internal.wire.ReplicaMessage;
@@ -233,7 +234,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
       topicDiscovery
           .errorsToReport(now)
-          .forEach(it -> getContext().getLog().warn("Records wait for {}", it));
+          .forEach(it -> EscapingLogger.of(getContext().getLog()).warn("Records wait for {}", it));
     }
     performAll(core.timePassed(now));
     if (core.isIdle() && !timers.isTimerActive(new IdleTimeout())) {

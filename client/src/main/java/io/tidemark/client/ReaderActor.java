@@ -20,6 +20,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.time.Duration;
@@ -294,8 +295,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
               ? new ReadException(refused.error(), topic, partition, core.lastFailure().reason())
               : new ReadException(refused.error(), topic, partition));
     } else if (effect instanceof ReaderEffect.ReportError complaint) {
-      getContext()
-          .getLog()
+      EscapingLogger.of(getContext().getLog())
           .warn(
               "Cannot read {}-{}: {}: {}; the reader keeps trying",
               topic,

@@ -5,13 +5,13 @@ import io.tidemark.client.internal.core.producer.OutgoingRecord;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Settled;
 import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.text.EscapingLogger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Completes the futures and runs the callbacks of one topic's sent records on application threads,
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * This class is thread-safe.
  */
 final class SendResultDispatcher {
-  private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.PRODUCER);
+  private static final Logger LOG = EscapingLogger.of(LoggerNames.PRODUCER);
 
   private final ElasticThreadPool pool;
   private final ElasticThreadPool.TaskQueue stages;

@@ -17,6 +17,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.serialization.SerializationException;
 import java.time.Duration;
@@ -110,8 +111,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     if (isDenied(failed.failure())) {
       return fail(failed.failure());
     }
-    getContext()
-        .getLog()
+    EscapingLogger.of(getContext().getLog())
         .warn("Table of topic '{}' keeps trying: {}", topic, failed.failure().getMessage());
     return this;
   }
@@ -175,7 +175,8 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     } else if (effect instanceof TableEffect.FindEnds) {
       await(readers.ends(), EndsFound::new);
     } else if (effect instanceof TableEffect.StopReading<K, V> stop) {
-      getContext().getLog().warn("Table of topic '{}' loads again: {}", topic, stop.reason());
+      EscapingLogger.of(getContext().getLog())
+          .warn("Table of topic '{}' loads again: {}", topic, stop.reason());
       readers.close();
       readers = new TableReaders<>(settings, topic, badRecords::skipped);
     } else if (effect instanceof TableEffect.NoSuchTopic) {
@@ -208,7 +209,8 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   }
 
   private Behavior<Command> fail(Throwable failure) {
-    getContext().getLog().error("Table of topic '{}' has failed: {}", topic, failure.getMessage());
+    EscapingLogger.of(getContext().getLog())
+        .error("Table of topic '{}' has failed: {}", topic, failure.getMessage());
     BackgroundFailures.get(getContext().getSystem())
         .reportBriefly("The table of topic '%s'".formatted(topic), failure);
     view.end(failure);

@@ -15,10 +15,10 @@ import io.tidemark.cluster.internal.node.NodeFailed;
 import io.tidemark.common.NodeFailure;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.text.EscapingLogger;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The Akka extension that runs a Tidemark node, which consists of a broker and a member of the
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * leadership of its partitions to other nodes.
  */
 public final class Tidemark implements Extension {
-  private static final Logger LOG = LoggerFactory.getLogger(Tidemark.class);
+  private static final Logger LOG = EscapingLogger.of(Tidemark.class);
 
   private static final class Id extends ExtensionId<Tidemark> {
     private static final Id INSTANCE = new Id();

@@ -19,6 +19,7 @@ import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.machine.internal.CodecContext;
 import io.tidemark.machine.internal.ExternalCallExecutor;
 import io.tidemark.machine.internal.ExternalSessions;
@@ -37,7 +38,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /**
  * The entry point for replicated state machines. Use {@link #get} on the nodes of a cluster, and
@@ -95,7 +95,7 @@ public final class Machines implements Extension {
             : new RunningTimersFile(
                 system.settings().config(),
                 Node.of(system).storage().directory().path(),
-                LoggerFactory.getLogger(Machines.class)::warn);
+                EscapingLogger.of(Machines.class)::warn);
     this.pool = ApplicationDispatcher.pool(system);
     this.codec = new CodecContext(system);
     this.timeout = system.settings().config().getDuration("tidemark.client.api-timeout");

@@ -13,6 +13,7 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.recipes.internal.FatalErrorInterceptor;
 import java.time.Duration;
 import java.util.Objects;
@@ -21,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs an actor on whichever candidate currently holds a lock. The lock has the election's name, so
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * A graceful shutdown hands over leadership immediately.
  */
 public final class LeaderElection {
-  private static final Logger LOG = LoggerFactory.getLogger(LeaderElection.class);
+  private static final Logger LOG = EscapingLogger.of(LeaderElection.class);
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
   private enum Message {

@@ -9,6 +9,7 @@ import akka.actor.CoordinatedShutdown;
 import akka.annotation.DoNotInherit;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.machine.MachineException;
 import io.tidemark.machine.MachineRef;
 import io.tidemark.machine.ParkedWork;
@@ -25,7 +26,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs a job according to a schedule, on one node of the cluster at a time.
@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * name as the ID and the key {@code run}. Discard that item to skip the run.
  */
 public final class ScheduledJob {
-  private static final Logger LOG = LoggerFactory.getLogger(ScheduledJob.class);
+  private static final Logger LOG = EscapingLogger.of(ScheduledJob.class);
 
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(10);
   private static final Duration RETRY = Duration.ofSeconds(1);

@@ -9,6 +9,8 @@ import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
+import io.tidemark.internal.text.EscapingPrinter;
+import io.tidemark.internal.text.UntrustedText;
 import io.tidemark.migration.JournalMigration.Options;
 import io.tidemark.migration.JournalMigration.Plugins;
 import io.tidemark.migration.JournalMigration.Progress;
@@ -67,12 +69,12 @@ public final class MigrationCommand {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final List<String> options;
-  private final PrintStream out;
+  private final EscapingPrinter out;
   private long shownAt = System.nanoTime();
 
   private MigrationCommand(List<String> options, PrintStream out) {
     this.options = options;
-    this.out = out;
+    this.out = new EscapingPrinter(out);
   }
 
   /**
@@ -117,7 +119,8 @@ public final class MigrationCommand {
       Throwable cause = FailureCauses.cause(e);
       result =
           "The migration is NOT complete. "
-              + (cause instanceof JournalException ? cause.getMessage() : cause);
+              + UntrustedText.escape(
+                  String.valueOf(cause instanceof JournalException ? cause.getMessage() : cause));
       code = 1;
     } finally {
       system.terminate();

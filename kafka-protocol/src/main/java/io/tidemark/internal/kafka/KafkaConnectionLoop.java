@@ -10,6 +10,7 @@ import io.tidemark.internal.security.ClientMemoryLimiter;
 import io.tidemark.internal.security.ClientQuotas;
 import io.tidemark.internal.security.ConnectionLimits;
 import io.tidemark.internal.security.RateLimitedLogger;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
@@ -36,14 +37,13 @@ import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.utils.Time;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reads requests from all connections, and writes the answers, on one thread. Requests of one
  * connection are worked on at the same time, and answered in their order.
  */
 public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(KafkaConnectionLoop.class);
+  private static final Logger LOG = EscapingLogger.of(KafkaConnectionLoop.class);
 
   /** Larger than a produce request with a batch for each of many partitions. */
   static final int MAX_REQUEST_BYTES = 32 << 20;

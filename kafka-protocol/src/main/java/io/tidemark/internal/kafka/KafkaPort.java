@@ -8,6 +8,7 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.security.ClientMemoryLimiter;
 import io.tidemark.internal.security.ClientQuotas;
 import io.tidemark.internal.security.RateLimitedLogger;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ClosedChannelException;
@@ -18,11 +19,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Accepts the connections of Kafka's clients. */
 final class KafkaPort implements ClientPort {
-  private static final Logger LOG = LoggerFactory.getLogger(KafkaPort.class);
+  private static final Logger LOG = EscapingLogger.of(KafkaPort.class);
 
   /** After a failure, which is often one that lasts: no file handles are left. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

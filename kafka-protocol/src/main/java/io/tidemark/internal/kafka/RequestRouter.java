@@ -23,6 +23,7 @@ import io.tidemark.internal.kafka.transaction.TransactionRequests;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.ClientMemoryLimiter;
 import io.tidemark.internal.security.RateLimitedLogger;
+import io.tidemark.internal.text.EscapingLogger;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
@@ -73,7 +74,6 @@ import org.apache.kafka.common.requests.SyncGroupRequest;
 import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
 import org.apache.kafka.common.requests.WriteTxnMarkersRequest;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
-import org.slf4j.LoggerFactory;
 
 /** Reads each request, and gives it to who answers that API. */
 final class RequestRouter {
@@ -86,7 +86,7 @@ final class RequestRouter {
 
   private final ApiHandlers handlers;
   private final RateLimitedLogger faults =
-      new RateLimitedLogger(LoggerFactory.getLogger(RequestRouter.class));
+      new RateLimitedLogger(EscapingLogger.of(RequestRouter.class));
   private final Executor network;
   private final ProduceRequests produces;
   private final PendingLeaderships starting;

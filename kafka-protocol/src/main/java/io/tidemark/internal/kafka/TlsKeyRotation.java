@@ -1,19 +1,19 @@
 package io.tidemark.internal.kafka;
 
 import io.tidemark.internal.security.RateLimitedLogger;
+import io.tidemark.internal.text.EscapingLogger;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Reconfigurable;
 import org.apache.kafka.common.network.ChannelBuilder;
-import org.slf4j.LoggerFactory;
 
 /** Gives new connections the port's current keystore and truststore. For the loop's thread. */
 final class TlsKeyRotation {
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RateLimitedLogger faults =
-      new RateLimitedLogger(LoggerFactory.getLogger(TlsKeyRotation.class));
+      new RateLimitedLogger(EscapingLogger.of(TlsKeyRotation.class));
   private final ChannelBuilder channels;
   private final Consumer<String> failed;
   private long checkedAt = System.nanoTime();

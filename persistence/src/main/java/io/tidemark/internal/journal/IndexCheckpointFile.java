@@ -3,6 +3,7 @@ package io.tidemark.internal.journal;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.stream.StreamIndexCheckpoint;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -12,7 +13,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reads and writes the file with a replica's {@link StreamIndexCheckpoint}, the saved index of each
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * folder, so that it disappears when the log is deleted or replaced. The methods block on the disk.
  */
 public record IndexCheckpointFile(Path path) {
-  private static final Logger LOG = LoggerFactory.getLogger(IndexCheckpointFile.class);
+  private static final Logger LOG = EscapingLogger.of(IndexCheckpointFile.class);
 
   public static IndexCheckpointFile of(LocalStorage storage, String persistenceId) {
     return new IndexCheckpointFile(storage.logs().folder(persistenceId).resolve("streams"));

@@ -32,6 +32,7 @@ import io.tidemark.internal.log.read.JournalEntrySource;
 import io.tidemark.internal.settings.SettingNameValidator;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,7 +45,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The Akka extension that owns a node's storage directory, with its open logs, snapshot files,
@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * from that record that no write was lost.
  */
 public final class LocalStorage implements Extension {
-  private static final Logger LOG = LoggerFactory.getLogger(LocalStorage.class);
+  private static final Logger LOG = EscapingLogger.of(LocalStorage.class);
   private static final Duration DISK_SPACE_INTERVAL = Duration.ofMillis(250);
 
   /** Identifies the extension. */

@@ -3,15 +3,15 @@ package io.tidemark.internal.journal;
 import io.tidemark.internal.journal.directory.DiskSpaceMonitor;
 import io.tidemark.internal.journal.directory.StorageDirectory;
 import io.tidemark.internal.journal.log.SegmentLogRegistry;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Detects that the disk is filling up, and that somebody removed the directory of a running node.
  */
 final class StorageDirectoryMonitor {
-  private static final Logger LOG = LoggerFactory.getLogger(StorageDirectoryMonitor.class);
+  private static final Logger LOG = EscapingLogger.of(StorageDirectoryMonitor.class);
 
   private final StorageDirectory directory;
   private final SegmentLogRegistry logs;

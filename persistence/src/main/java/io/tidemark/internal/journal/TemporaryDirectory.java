@@ -1,6 +1,7 @@
 package io.tidemark.internal.journal;
 
 import io.tidemark.common.StorageException;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -8,7 +9,6 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Creates and deletes the temporary storage directory of a node with {@code tidemark.broker.storage
@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * metadata log while it runs.
  */
 final class TemporaryDirectory {
-  private static final Logger LOG = LoggerFactory.getLogger(TemporaryDirectory.class);
+  private static final Logger LOG = EscapingLogger.of(TemporaryDirectory.class);
 
   private TemporaryDirectory() {}
 

@@ -68,7 +68,7 @@ public enum ActorFailurePolicy {
                               "The " + FatalFailureMonitor.nameOf(context.getSelf().path()),
                               "it was restarted after an exception");
                     }
-                    return actor;
+                    return new FailureEscapingBehavior<T>().start(context, actor);
                   });
           // Behaviors.supervise(…).onFailure does the same, but its return type differs by version.
           return akka.actor.typed.internal.Supervisor.apply(

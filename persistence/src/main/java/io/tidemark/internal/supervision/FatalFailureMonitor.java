@@ -11,13 +11,13 @@ import akka.actor.Extension;
 import akka.actor.Props;
 import akka.actor.Terminated;
 import io.tidemark.common.NodeFailure;
+import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * An Akka extension that is told when an indispensable actor or thread, such as a journal writer,
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * keeps running. Failures during a shutdown are ignored. This class is thread-safe.
  */
 public final class FatalFailureMonitor implements Extension, ThreadFactory {
-  private static final Logger LOG = LoggerFactory.getLogger(FatalFailureMonitor.class);
+  private static final Logger LOG = EscapingLogger.of(FatalFailureMonitor.class);
 
   /** Akka's actors may stop a moment before it is visible that their member leaves. */
   private static final Duration GRACE = Duration.ofSeconds(1);

@@ -25,6 +25,7 @@ import io.tidemark.internal.security.ConnectionLimits;
 import io.tidemark.internal.security.RateLimitedLogger;
 import io.tidemark.internal.security.SecuritySettings;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.ActorSystemIdentity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,7 +35,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.slf4j.LoggerFactory;
 
 /**
  * The Akka extension that opens Tidemark's own TCP ports and outgoing connections, and closes them
@@ -54,7 +54,7 @@ public final class ConnectionsExtension implements Extension {
   }
 
   private final RateLimitedLogger log =
-      new RateLimitedLogger(LoggerFactory.getLogger(ConnectionsExtension.class));
+      new RateLimitedLogger(EscapingLogger.of(ConnectionsExtension.class));
   private final ExtendedActorSystem classic;
   private final Config config;
   private final Address self;

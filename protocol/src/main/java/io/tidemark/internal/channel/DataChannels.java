@@ -22,6 +22,7 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.settings.SettingsReader;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.ActorMessageSender;
 import io.tidemark.internal.wire.ActorSystemIdentity;
 import io.tidemark.internal.wire.ReplicaMessage;
@@ -36,7 +37,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
@@ -54,7 +54,7 @@ import scala.concurrent.ExecutionContextExecutor;
  * actor that has recently sent a request to that peer.
  */
 public final class DataChannels implements Extension, ActorMessageSender {
-  private static final Logger LOG = LoggerFactory.getLogger(DataChannels.class);
+  private static final Logger LOG = EscapingLogger.of(DataChannels.class);
 
   private static final DispatcherSelector DISPATCHER =
       DispatcherSelector.fromConfig("tidemark.dispatcher");

@@ -7,16 +7,16 @@ import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
+import io.tidemark.internal.text.EscapingLogger;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.EnumSet;
 import java.util.Set;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Logs who has created, changed or deleted something, to the logger {@code io.tidemark.audit}. */
 final class AuditLog {
-  private static final Logger LOG = LoggerFactory.getLogger(NodeLoggerNames.AUDIT);
+  private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.AUDIT);
   private static final Set<Operation> CHANGES =
       EnumSet.of(Operation.CREATE, Operation.ALTER, Operation.ALTER_CONFIGS, Operation.DELETE);
 
@@ -42,13 +42,12 @@ final class AuditLog {
         || error == ErrorCode.NOT_CONTROLLER
         || error == ErrorCode.NOT_LEADER_OR_FOLLOWER) {
       String line =
-          RateLimitedLogger.oneLine(
-              "%s: %s: %s: %s"
-                  .formatted(
-                      nameOf(caller),
-                      access,
-                      error == ErrorCode.NONE ? "done" : "result unknown (" + error + ")",
-                      textOf(request)));
+          "%s: %s: %s: %s"
+              .formatted(
+                  nameOf(caller),
+                  access,
+                  error == ErrorCode.NONE ? "done" : "result unknown (" + error + ")",
+                  textOf(request));
       if (!(request instanceof ControllerRequest.RunBackupTask) || isNew(line)) {
         LOG.info(line);
       }

@@ -31,14 +31,9 @@ public final class RateLimitedLogger {
     String text = message.get();
     log.warn(
         "{} (logged at most once a minute; {} skipped before)",
-        oneLine(text.substring(0, Math.min(text.length(), MAX_LENGTH))),
+        text.substring(0, Math.min(text.length(), MAX_LENGTH)),
         skipped);
     nextAt = now + PAUSE_NANOS;
     skipped = 0;
-  }
-
-  /** Replaces control characters, with which a client could forge further log lines. */
-  public static String oneLine(String text) {
-    return text.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", "?");
   }
 }

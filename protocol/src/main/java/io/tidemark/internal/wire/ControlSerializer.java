@@ -20,11 +20,11 @@ import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.security.RateLimitedLogger;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.ReplicaMessage.Ask;
 import java.io.IOException;
 import java.io.NotSerializableException;
 import java.nio.ByteBuffer;
-import org.slf4j.LoggerFactory;
 
 /**
  * Encodes control messages as CBOR, with their fixed names as manifests. Unknown fields of a later
@@ -45,7 +45,7 @@ public final class ControlSerializer extends SerializerWithStringManifest {
   private final ActorSystemIdentity identity;
   private final ControlMessageRegistry names;
   private final RateLimitedLogger log =
-      new RateLimitedLogger(LoggerFactory.getLogger(ControlSerializer.class));
+      new RateLimitedLogger(EscapingLogger.of(ControlSerializer.class));
   private final ObjectMapper mapper;
 
   public ControlSerializer(ExtendedActorSystem system) {

@@ -229,7 +229,7 @@ class ClientPortTest {
         List.of("CREATE TOPIC 'audited'", "DELETE TOPIC 'audited'", "ALTER CLUSTER")) {
       assertTrue(lines.contains("User:admin at 127.0.0.1: " + change + ": done"), lines);
     }
-    assertTrue(lines.contains("User:two?lines"), lines);
+    assertTrue(lines.contains("User:two\\u000alines"), lines);
   }
 
   @Test

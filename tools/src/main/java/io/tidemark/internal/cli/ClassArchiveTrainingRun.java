@@ -10,6 +10,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.internal.text.EscapingPrinter;
 import io.tidemark.serialization.Serializer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ public final class ClassArchiveTrainingRun {
       replicateRecord(startNodes(Path.of(args[0])));
       code = 0;
     } catch (Exception e) {
-      System.err.println("The training run failed: " + e);
+      EscapingPrinter.err().println("The training run failed: " + e);
     } finally {
       // An orderly stop would only take time, because the data is not kept.
       Runtime.getRuntime().halt(code);

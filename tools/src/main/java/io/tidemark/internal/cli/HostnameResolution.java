@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli;
 
+import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -17,9 +18,10 @@ final class HostnameResolution {
     if (host.matches("[0-9.]+|.*:.*") || isLocal(host)) {
       return;
     }
-    System.out.printf(
-        "The node waits up to %s min until its name %s has an address of this machine%n",
-        LIMIT.toMinutes(), host);
+    EscapingPrinter.out()
+        .printf(
+            "The node waits up to %s min until its name %s has an address of this machine%n",
+            LIMIT.toMinutes(), host);
     long began = System.nanoTime();
     while (!isLocal(host)) {
       if (System.nanoTime() - began > LIMIT.toNanos()) {

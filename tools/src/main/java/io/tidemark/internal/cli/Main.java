@@ -15,6 +15,7 @@ import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.cli.demo.DemoCommand;
 import io.tidemark.internal.cli.log.LogCommand;
 import io.tidemark.internal.cli.quorum.QuorumCommand;
+import io.tidemark.internal.text.EscapingPrinter;
 import java.util.ServiceLoader;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -90,13 +91,14 @@ public final class Main implements Runnable {
 
   private static int usage(CommandLine.ParameterException e, String[] args) {
     String command = e.getCommandLine().getCommandSpec().qualifiedName();
-    System.err.println(command + ": " + oneLine(e.getMessage()) + "; see " + command + " --help");
+    EscapingPrinter.err()
+        .println(command + ": " + oneLine(e.getMessage()) + "; see " + command + " --help");
     return USAGE;
   }
 
   private static int failed(Exception e, CommandLine line, CommandLine.ParseResult parsed) {
     String command = line.getCommandSpec().qualifiedName();
-    System.err.println(command + ": " + oneLine(FailureFormatter.of(e)));
+    EscapingPrinter.err().println(command + ": " + oneLine(FailureFormatter.of(e)));
     return 1;
   }
 

@@ -16,6 +16,7 @@ import io.tidemark.internal.cli.admin.BackupTaskClient;
 import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.internal.journal.directory.DirectoryIdentity;
+import io.tidemark.internal.text.EscapingPrinter;
 import io.tidemark.management.internal.monitor.NodeReporter;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -26,7 +27,6 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -141,15 +141,15 @@ final class NodeCommand implements Callable<Integer> {
     }
     String name = id == null ? "The node" : "Node " + id;
     // On busy cores, the first line of the log can take a minute.
-    System.out.printf(
-        Locale.ROOT,
-        "%1$tT.%1$tL %2$s starts its actor system%n",
-        LocalTime.now(ZoneId.systemDefault()),
-        name);
+    EscapingPrinter.out()
+        .printf(
+            "%1$tT.%1$tL %2$s starts its actor system%n",
+            LocalTime.now(ZoneId.systemDefault()), name);
     while (runOnce(settings)) {
-      System.out.println(
-          name
-              + " starts again, because the other nodes gave it up, most of them are down, or its directory is outdated");
+      EscapingPrinter.out()
+          .println(
+              name
+                  + " starts again, because the other nodes gave it up, most of them are down, or its directory is outdated");
     }
     return 0;
   }

@@ -11,6 +11,7 @@ import akka.management.javadsl.ManagementRouteProviderSettings;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.internal.text.EscapingPrinter;
 import io.tidemark.management.TidemarkManagement;
 import io.tidemark.management.TidemarkMetrics;
 import java.util.Map;
@@ -41,8 +42,9 @@ public final class NodeManagementServer implements ManagementRouteProvider {
 
   static void open(ActorSystem<?> system) {
     int port = TidemarkManagement.start(system).toCompletableFuture().join().port();
-    System.out.printf(
-        "Dashboard: http://%s:%s/tidemark/%n", system.address().getHost().orElseThrow(), port);
+    EscapingPrinter.out()
+        .printf(
+            "Dashboard: http://%s:%s/tidemark/%n", system.address().getHost().orElseThrow(), port);
   }
 
   @Override

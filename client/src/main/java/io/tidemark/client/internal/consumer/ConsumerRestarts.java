@@ -10,6 +10,7 @@ import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.client.internal.LoggerNames;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.serialization.SerializationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -18,7 +19,6 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Implements {@code Consumer.restartOnFailures}: it restarts a failed consumer stream with a
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * @param <C> the control of one run of the consumer
  */
 public final class ConsumerRestarts<C> {
-  private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
+  private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
 
   private final Consumer<C> shutdown;
   private final SharedKillSwitch kill = KillSwitches.shared("consumer-restarts");

@@ -10,6 +10,7 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,7 +19,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a node's {@link NodeJournal} for each replicated journal. This class is thread-safe.
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * application on this node never uses it.
  */
 public final class NodeJournalRegistry implements NodeObserver {
-  private static final Logger LOG = LoggerFactory.getLogger(NodeJournalRegistry.class);
+  private static final Logger LOG = EscapingLogger.of(NodeJournalRegistry.class);
 
   private final ActorSystem<?> system;
   private final TidemarkSettings settings;

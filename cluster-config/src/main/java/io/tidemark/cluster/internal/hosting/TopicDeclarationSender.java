@@ -10,11 +10,11 @@ import io.tidemark.internal.protocol.metadata.ReplicaCount;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts.Host;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tells the controller that this node runs a state machine type or a replicated journal, which also
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 final class TopicDeclarationSender {
 
-  private static final Logger LOG = LoggerFactory.getLogger(TopicDeclarationSender.class);
+  private static final Logger LOG = EscapingLogger.of(TopicDeclarationSender.class);
   private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
   /**

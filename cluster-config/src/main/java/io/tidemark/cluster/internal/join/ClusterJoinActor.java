@@ -19,6 +19,7 @@ import io.tidemark.cluster.internal.join.ClusterJoinCore.JoinState;
 import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.ControlMessage;
 import java.time.Duration;
 import java.util.List;
@@ -123,13 +124,12 @@ public final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Co
     core.nodesChanged(node.voters().get(), node.brokers().get());
     Decision decision = core.decide(joinState, now());
     if (decision instanceof Decision.Form) {
-      getContext().getLog().debug("{} forms the Akka cluster", self);
+      EscapingLogger.of(getContext().getLog()).debug("{} forms the Akka cluster", self);
       join(self);
     } else if (decision instanceof Decision.Join other) {
       join(other.address());
     } else if (decision instanceof Decision.RestartNode) {
-      getContext()
-          .getLog()
+      EscapingLogger.of(getContext().getLog())
           .warn(
               "{} is in another Akka cluster than the controller, and restarts its actor system",
               self);

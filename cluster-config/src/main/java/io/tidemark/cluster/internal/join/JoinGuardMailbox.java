@@ -17,6 +17,7 @@ import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.quorum.ClusterIdentityCheck;
 import io.tidemark.internal.security.RateLimitedLogger;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.ActorSystemIdentity;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -26,7 +27,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
-import org.slf4j.LoggerFactory;
 import scala.Option;
 
 /**
@@ -76,7 +76,7 @@ public final class JoinGuardMailbox
 
   private static final class Guard {
     private final RateLimitedLogger log =
-        new RateLimitedLogger(LoggerFactory.getLogger(JoinGuardMailbox.class));
+        new RateLimitedLogger(EscapingLogger.of(JoinGuardMailbox.class));
     private final Semaphore room = new Semaphore(MAX_HELD);
     private final long startedAt = System.nanoTime();
     private final ActorSystem system;

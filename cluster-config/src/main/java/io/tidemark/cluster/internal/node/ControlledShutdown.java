@@ -8,12 +8,12 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.AskPattern;
 import io.tidemark.internal.broker.actor.BrokerActor;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Asks the controller to move a stopping node's partition leaderships to other nodes, so that
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * times out, or as soon as too few voters remain to elect a controller.
  */
 final class ControlledShutdown {
-  private static final Logger LOG = LoggerFactory.getLogger(ControlledShutdown.class);
+  private static final Logger LOG = EscapingLogger.of(ControlledShutdown.class);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   /** How the wait for the handover ended. */

@@ -56,6 +56,7 @@ import io.tidemark.internal.security.SecuritySettings;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.version.BuildVersion;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -66,7 +67,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The Akka extension that starts a Tidemark node in an actor system. It validates the settings,
@@ -80,7 +80,7 @@ public final class Node implements Extension {
   public static final String CONTROL_DISPATCHER = "tidemark.control-dispatcher";
 
   private static final Props OWN_THREADS = DispatcherSelector.fromConfig(CONTROL_DISPATCHER);
-  private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+  private static final Logger LOG = EscapingLogger.of(Node.class);
 
   private static final class Id extends ExtensionId<Node> {
     private static final Id INSTANCE = new Id();

@@ -7,9 +7,12 @@ import akka.cluster.MemberStatus;
 import akka.event.Logging;
 import akka.event.slf4j.Slf4jLogger;
 import io.tidemark.cluster.internal.replica.ReplicaSharding;
+import io.tidemark.internal.text.EscapedException;
+import io.tidemark.internal.text.EscapingLogger;
+import io.tidemark.internal.text.UntrustedText;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import scala.PartialFunction;
 import scala.runtime.BoxedUnit;
 
@@ -29,16 +32,41 @@ public final class NodeLogger extends Slf4jLogger {
 
   @Override
   public Logger log() {
-    return LoggerFactory.getLogger(Slf4jLogger.class);
+    return EscapingLogger.of(Slf4jLogger.class);
   }
 
   @Override
   public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object event) {
     super.aroundReceive(
         receive,
-        event instanceof Logging.Warning warning && isExpected(String.valueOf(warning.message()))
-            ? new Logging.Debug(warning.logSource(), warning.logClass(), warning.message())
-            : event);
+        escape(
+            event instanceof Logging.Warning warning
+                    && isExpected(String.valueOf(warning.message()))
+                ? new Logging.Debug(warning.logSource(), warning.logClass(), warning.message())
+                : event));
+  }
+
+  /** Akka's own lines quote persistence IDs and exception messages, too. */
+  private static Object escape(Object event) {
+    if (!(event instanceof Logging.LogEvent line)) {
+      return event;
+    }
+    String original = String.valueOf(line.message());
+    String text = UntrustedText.escape(original);
+    Throwable cause = line instanceof Logging.LogEventWithCause it ? it.cause() : null;
+    Throwable safeCause = EscapedException.ifUnsafe(cause);
+    if (text.equals(original) && Objects.equals(cause, safeCause)) {
+      return event;
+    }
+    if (line instanceof Logging.Error) {
+      return new Logging.Error2(safeCause, line.logSource(), line.logClass(), text, line.mdc());
+    } else if (line instanceof Logging.Warning) {
+      return new Logging.Warning4(
+          line.logSource(), line.logClass(), text, line.mdc(), null, safeCause);
+    }
+    return line instanceof Logging.Info
+        ? new Logging.Info2(line.logSource(), line.logClass(), text, line.mdc())
+        : new Logging.Debug2(line.logSource(), line.logClass(), text, line.mdc());
   }
 
   private boolean isExpected(String message) {

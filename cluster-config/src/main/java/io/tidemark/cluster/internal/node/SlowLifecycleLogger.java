@@ -5,6 +5,7 @@ import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.internal.retry.Backoff;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -13,14 +14,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Logs what a node waits for, when its start or its stop takes long. It has its own thread, because
  * Akka's may be the ones that hang.
  */
 final class SlowLifecycleLogger {
-  private static final Logger LOG = LoggerFactory.getLogger(SlowLifecycleLogger.class);
+  private static final Logger LOG = EscapingLogger.of(SlowLifecycleLogger.class);
   private static final long LONGEST_SILENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final Map<String, String> PHASES =

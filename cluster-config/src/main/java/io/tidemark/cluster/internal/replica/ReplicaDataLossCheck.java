@@ -3,9 +3,9 @@ package io.tidemark.cluster.internal.replica;
 import io.tidemark.internal.journal.LocalStorage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.text.EscapingLogger;
 import java.util.List;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Finds the replicas whose logs are missing or incomplete when a node starts. The broker reports
@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * acknowledged records.
  */
 public final class ReplicaDataLossCheck {
-  private static final Logger LOG = LoggerFactory.getLogger(ReplicaDataLossCheck.class);
+  private static final Logger LOG = EscapingLogger.of(ReplicaDataLossCheck.class);
 
   private ReplicaDataLossCheck() {}
 

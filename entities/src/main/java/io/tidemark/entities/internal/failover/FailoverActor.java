@@ -41,6 +41,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.text.UntrustedText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -166,7 +167,9 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   /** Its actor system ends by itself then. */
   private void onNotStarted(akka.actor.Status.Failure failure) {
-    log.error("Entities do not run: Tidemark has not started: {}", failure.cause().toString());
+    log.error(
+        "Entities do not run: Tidemark has not started: {}",
+        UntrustedText.escape(failure.cause().toString()));
   }
 
   private void onMetadataChanged(MetadataChanged changed) {
@@ -335,9 +338,9 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   private void report(FailoverEffect.Report report) {
     if (report.warning()) {
-      log.warning(report.message());
+      log.warning(UntrustedText.escape(report.message()));
     } else {
-      log.info(report.message());
+      log.info(UntrustedText.escape(report.message()));
     }
   }
 

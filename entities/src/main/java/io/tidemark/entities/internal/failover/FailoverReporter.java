@@ -3,14 +3,14 @@ package io.tidemark.entities.internal.failover;
 import io.tidemark.cluster.internal.FailoverHistory;
 import io.tidemark.entities.internal.lease.FailoverDurationTracker;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.time.Instant;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Reports fail-overs to the log, and to metrics and dashboards. */
 final class FailoverReporter {
-  private static final Logger LOG = LoggerFactory.getLogger(FailoverReporter.class);
+  private static final Logger LOG = EscapingLogger.of(FailoverReporter.class);
 
   private FailoverReporter() {}
 

@@ -4,6 +4,7 @@ import akka.actor.typed.ActorSystem;
 import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CancellationException;
@@ -11,7 +12,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Passes the events of one partition to the handler of a projection or an outbox, and retries each
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * its time limit is reported and awaited, but not repeated.
  */
 public final class EventRetrier {
-  private static final Logger LOG = LoggerFactory.getLogger(EventRetrier.class);
+  private static final Logger LOG = EscapingLogger.of(EventRetrier.class);
   private static final long FIRST_BACKOFF_MS = 200;
   private static final long MAX_BACKOFF_MS = 5_000;
 

@@ -12,14 +12,14 @@ import io.tidemark.common.TidemarkException;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Restarts projections and outboxes after a failure. */
 public final class ReaderRestarter {
-  private static final Logger LOG = LoggerFactory.getLogger(ReaderRestarter.class);
+  private static final Logger LOG = EscapingLogger.of(ReaderRestarter.class);
   private static final RestartSettings BACKOFF =
       RestartSettings.create(Duration.ofMillis(200), Duration.ofSeconds(10), 0.2)
           .withMaxRestarts(Integer.MAX_VALUE, Duration.ofSeconds(30))

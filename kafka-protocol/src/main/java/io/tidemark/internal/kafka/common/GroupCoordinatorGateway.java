@@ -5,11 +5,11 @@ import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupResponse;
 import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.slf4j.LoggerFactory;
 
 /** Asks the group coordinator on this broker. Each question gets exactly one answer. */
 public final class GroupCoordinatorGateway {
@@ -33,7 +33,7 @@ public final class GroupCoordinatorGateway {
     once.thenAccept(answer)
         .exceptionally(
             fault -> {
-              LoggerFactory.getLogger(GroupCoordinatorGateway.class)
+              EscapingLogger.of(GroupCoordinatorGateway.class)
                   .error("Cannot pass a coordinator's answer to a Kafka client", fault);
               return null;
             });

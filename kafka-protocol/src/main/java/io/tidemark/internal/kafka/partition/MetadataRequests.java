@@ -17,6 +17,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.RateLimitedLogger;
+import io.tidemark.internal.text.EscapingLogger;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -33,13 +34,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.MetadataResponse;
-import org.slf4j.LoggerFactory;
 
 /** Which brokers and topics there are, and who leads which partition. */
 public final class MetadataRequests {
 
   private final RateLimitedLogger faults =
-      new RateLimitedLogger(LoggerFactory.getLogger(MetadataRequests.class));
+      new RateLimitedLogger(EscapingLogger.of(MetadataRequests.class));
   private final int brokerId;
   private final BrokerApi broker;
   private final NewTopicDefaults newTopics;

@@ -15,6 +15,7 @@ import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.text.EscapingLogger;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,14 +35,13 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Passes produced batches to the leaders of their partitions without a copy. The leader checks them
  * like those of native clients.
  */
 public final class ProduceRequests {
-  private static final Logger LOG = LoggerFactory.getLogger(ProduceRequests.class);
+  private static final Logger LOG = EscapingLogger.of(ProduceRequests.class);
 
   /** From this one on, clients learn of the leader (KIP-951). */
   private static final int LEADER_VERSION = 10;

@@ -25,6 +25,7 @@ import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
 import io.tidemark.management.internal.status.ClusterView;
 import io.tidemark.management.internal.status.PartitionReport;
@@ -36,14 +37,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The page and its API for one caller. Changes use PUT and DELETE, because browsers do not let
  * other web sites send those.
  */
 public final class DashboardRoutes {
-  private static final Logger AUDIT = LoggerFactory.getLogger(NodeLoggerNames.AUDIT);
+  private static final Logger AUDIT = EscapingLogger.of(NodeLoggerNames.AUDIT);
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String ROOT = "tidemark";
 

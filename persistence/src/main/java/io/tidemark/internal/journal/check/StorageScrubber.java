@@ -9,6 +9,7 @@ import io.tidemark.internal.journal.log.SegmentLogRegistry;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Files;
@@ -22,14 +23,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reads all logs and snapshots again at a slow pace. It finds bit rot while other replicas still
  * have the data, and not years later when one of them is lost.
  */
 public final class StorageScrubber {
-  private static final Logger LOG = LoggerFactory.getLogger(StorageScrubber.class);
+  private static final Logger LOG = EscapingLogger.of(StorageScrubber.class);
 
   /** Share of the interval that a scrub plans to use; the rest is a reserve for slower disks. */
   private static final double INTERVAL_SHARE = 0.8;

@@ -5,6 +5,7 @@ import io.tidemark.internal.journal.commit.GroupCommit.Task;
 import io.tidemark.internal.journal.log.SegmentLog;
 import io.tidemark.internal.journal.log.WriteRejectedException;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadFactory;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A thread with a bounded queue that performs the local journal's disk writes, so that actors do
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * wait in an overflow queue, and fail after {@code tidemark.storage.queue.max-wait}.
  */
 public final class JournalWriter {
-  private static final Logger LOG = LoggerFactory.getLogger(JournalWriter.class);
+  private static final Logger LOG = EscapingLogger.of(JournalWriter.class);
 
   /**
    * The tasks of one round.

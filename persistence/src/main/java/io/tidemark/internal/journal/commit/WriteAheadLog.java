@@ -12,6 +12,7 @@ import io.tidemark.internal.journal.segment.Segment;
 import io.tidemark.internal.journal.segment.SegmentHeader;
 import io.tidemark.internal.journal.segment.WriteBufferPool;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -26,7 +27,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Makes writes to many logs durable with a single fsync. Each persistence ID has its own segment
@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * to be damaged.
  */
 public final class WriteAheadLog implements LostWriteReplayer {
-  private static final Logger LOG = LoggerFactory.getLogger(WriteAheadLog.class);
+  private static final Logger LOG = EscapingLogger.of(WriteAheadLog.class);
   private static final long RETRY_MILLIS = 1_000;
   private static final int GROWTH = 8;
 

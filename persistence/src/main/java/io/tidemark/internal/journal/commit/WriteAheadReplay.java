@@ -6,6 +6,7 @@ import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.files.FileHandlePool.Access;
 import io.tidemark.internal.journal.log.LogCheckpoint;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,7 +14,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Copies the writes in {@link WriteAheadLog} files back into the logs' segment files, at startup or
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class WriteAheadReplay implements WriteAheadReader.Visitor {
   static final String SETTLED = ".settled";
 
-  private static final Logger LOG = LoggerFactory.getLogger(WriteAheadReplay.class);
+  private static final Logger LOG = EscapingLogger.of(WriteAheadReplay.class);
 
   private final Path journal;
   private final FileHandlePool files;

@@ -2,6 +2,7 @@ package io.tidemark.internal.journal.directory;
 
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -16,7 +17,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Holds the file lock that keeps other processes and actor systems from using the same storage
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 public final class DirectoryLock implements AutoCloseable {
   public static final String FILE = "lock";
 
-  private static final Logger LOG = LoggerFactory.getLogger(DirectoryLock.class);
+  private static final Logger LOG = EscapingLogger.of(DirectoryLock.class);
   private static final int MAX_BYTES = 4096;
 
   /**

@@ -2,6 +2,7 @@ package io.tidemark.internal.journal.directory;
 
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.segment.SegmentFiles;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileStore;
@@ -10,7 +11,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Watches the free space on the disk of a storage directory, and tells the node to reject
@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * MiB, and deletes that file once the rest of the disk is full.
  */
 public final class DiskSpaceMonitor {
-  private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceMonitor.class);
+  private static final Logger LOG = EscapingLogger.of(DiskSpaceMonitor.class);
   private static final String RESERVE = "reserve";
   private static final long MOST_RESERVED = 64L << 20;
   private static final long MIB = 1 << 20;

@@ -2,6 +2,7 @@ package io.tidemark.internal.journal.log;
 
 import io.tidemark.internal.journal.files.DiskOperation;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +15,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Removes the files of deleted journal entries and logs in the background, one file after the
@@ -26,7 +26,7 @@ public final class BackgroundDeleter {
   /** Length of the pause after each removal, as a multiple of the time that the removal took. */
   private static final int PAUSE_FACTOR = 3;
 
-  private static final Logger LOG = LoggerFactory.getLogger(BackgroundDeleter.class);
+  private static final Logger LOG = EscapingLogger.of(BackgroundDeleter.class);
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final ScheduledExecutorService background;

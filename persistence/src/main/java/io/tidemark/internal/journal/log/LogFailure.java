@@ -1,9 +1,9 @@
 package io.tidemark.internal.journal.log;
 
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Remembers that a write or flush of a {@link SegmentLog} has failed, and rejects further writes
@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * <p>Callers hold the log's lock, except for {@link #isPresent}.
  */
 final class LogFailure {
-  private static final Logger LOG = LoggerFactory.getLogger(LogFailure.class);
+  private static final Logger LOG = EscapingLogger.of(LogFailure.class);
 
   private final String persistenceId;
   private final Path folder;

@@ -3,10 +3,10 @@ package io.tidemark.internal.journal.log;
 import io.tidemark.internal.journal.directory.LogFolderManifest;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs {@link LogRecovery} when a {@link SegmentLog} is first opened, and again after an I/O error.
@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * the shortened log would otherwise look complete. Callers hold the log's lock.
  */
 final class LogFailureRecovery {
-  private static final Logger LOG = LoggerFactory.getLogger(LogFailureRecovery.class);
+  private static final Logger LOG = EscapingLogger.of(LogFailureRecovery.class);
 
   private final String persistenceId;
   private final Path folder;

@@ -8,6 +8,7 @@ import io.tidemark.internal.journal.segment.RepairedSegment;
 import io.tidemark.internal.journal.segment.Segment;
 import io.tidemark.internal.journal.segment.SegmentFiles;
 import io.tidemark.internal.journal.segment.SegmentHeader;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -15,7 +16,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Finds the end of one persistence ID's log in its segment files after a restart or an I/O error.
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * grows.
  */
 public final class LogRecovery {
-  private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
+  private static final Logger LOG = EscapingLogger.of(LogRecovery.class);
 
   /**
    * A log that is completely on disk.

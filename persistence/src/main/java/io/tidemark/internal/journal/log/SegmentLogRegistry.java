@@ -9,6 +9,7 @@ import io.tidemark.internal.journal.files.LogFolderNames;
 import io.tidemark.internal.journal.segment.SegmentSizes;
 import io.tidemark.internal.log.read.JournalEntrySource;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -18,7 +19,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Holds the single {@link SegmentLog} of each persistence ID in a storage directory, so that
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * use, and flushes all logs at shutdown.
  */
 public final class SegmentLogRegistry implements JournalEntrySource {
-  private static final Logger LOG = LoggerFactory.getLogger(SegmentLogRegistry.class);
+  private static final Logger LOG = EscapingLogger.of(SegmentLogRegistry.class);
 
   private final Path folder;
   private final FileHandlePool files;

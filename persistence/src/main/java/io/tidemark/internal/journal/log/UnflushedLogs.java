@@ -1,11 +1,11 @@
 package io.tidemark.internal.journal.log;
 
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Flushes, in the background, the logs whose writes were acknowledged without an fsync under the
@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * {@code os-flush-interval}, or earlier if 8 MiB have accumulated, and a failed flush is retried.
  */
 public final class UnflushedLogs {
-  private static final Logger LOG = LoggerFactory.getLogger(UnflushedLogs.class);
+  private static final Logger LOG = EscapingLogger.of(UnflushedLogs.class);
 
   private final Set<SegmentLog> logs = ConcurrentHashMap.newKeySet();
   private final Executor background;

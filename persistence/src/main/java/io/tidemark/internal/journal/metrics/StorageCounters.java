@@ -3,16 +3,16 @@ package io.tidemark.internal.journal.metrics;
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.metrics.LatencyHistogram;
 import io.tidemark.internal.metrics.LatencyRecorder;
+import io.tidemark.internal.text.EscapingLogger;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Statistics about the storage since it was opened. Forwards all events to the application's own
  * {@link StorageMetrics}.
  */
 public final class StorageCounters implements StorageMetrics {
-  private static final Logger LOG = LoggerFactory.getLogger(StorageCounters.class);
+  private static final Logger LOG = EscapingLogger.of(StorageCounters.class);
 
   /**
    * All statistics at one moment. A commit that happens meanwhile may be counted partly.

@@ -22,6 +22,7 @@ import io.tidemark.internal.journal.repair.MissingSnapshotException;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles.Content;
 import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -36,7 +37,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import scala.PartialFunction;
 import scala.concurrent.ExecutionContext;
 import scala.concurrent.Future;
@@ -53,7 +53,7 @@ import scala.runtime.BoxedUnit;
  * recovery never finds a snapshot of lost events.
  */
 public final class SegmentSnapshotStore extends AtomicSnapshotStore {
-  private static final Logger LOG = LoggerFactory.getLogger(SegmentSnapshotStore.class);
+  private static final Logger LOG = EscapingLogger.of(SegmentSnapshotStore.class);
 
   /** Limits how many logs recover at the same time, and so the memory for it. Idle threads end. */
   private static final ThreadPoolExecutor RECOVERIES = recoveries();

@@ -17,12 +17,12 @@ import io.tidemark.internal.log.repair.LostEvents;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.log.repair.ReplacementBatches;
 import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Repairs the damaged segment files of one replica's log, which may stay in use meanwhile. It
@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * has been flushed.
  */
 final class LogRepairAttempt implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(LogRepairAttempt.class);
+  private static final Logger LOG = EscapingLogger.of(LogRepairAttempt.class);
 
   /** What the events up to some sequence number tell about those that follow. */
   private static final class ReplayState {

@@ -8,12 +8,12 @@ import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.actor.LogSerializer;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Rebuilds the {@link LogState} of a replica's log by applying the events after its snapshot
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * nothing to replay.
  */
 public final class LogStateRecovery {
-  private static final Logger LOG = LoggerFactory.getLogger(LogStateRecovery.class);
+  private static final Logger LOG = EscapingLogger.of(LogStateRecovery.class);
 
   private final SegmentLogRegistry logs;
   private final SnapshotFiles snapshots;

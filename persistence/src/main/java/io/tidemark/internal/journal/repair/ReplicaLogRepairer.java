@@ -8,6 +8,7 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.log.repair.ReplacementBatches;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,7 +21,6 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The broker's entry point for repairing damaged log files, which avoids copying a whole partition
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * must not overlap.
  */
 public final class ReplicaLogRepairer {
-  private static final Logger LOG = LoggerFactory.getLogger(ReplicaLogRepairer.class);
+  private static final Logger LOG = EscapingLogger.of(ReplicaLogRepairer.class);
 
   private static final int CLOSE_SECONDS = 3;
 

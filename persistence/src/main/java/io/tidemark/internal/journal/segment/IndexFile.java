@@ -2,6 +2,7 @@ package io.tidemark.internal.journal.segment;
 
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -11,14 +12,13 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Stores a segment's sparse index in a file beside it. The index only speeds up reads. If it is
  * missing, old or damaged, reading the segment rebuilds it.
  */
 public final class IndexFile {
-  private static final Logger LOG = LoggerFactory.getLogger(IndexFile.class);
+  private static final Logger LOG = EscapingLogger.of(IndexFile.class);
   private static final int MAGIC = 0x544d4958;
   private static final int VERSION = 1;
   private static final int FIXED = 32;

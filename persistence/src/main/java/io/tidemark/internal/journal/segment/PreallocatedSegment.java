@@ -1,6 +1,7 @@
 package io.tidemark.internal.journal.segment;
 
 import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -10,7 +11,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The file for a log's next segment. Another thread creates, zeros and flushes it while the current
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * file is deleted when the log is opened.
  */
 public final class PreallocatedSegment {
-  private static final Logger LOG = LoggerFactory.getLogger(PreallocatedSegment.class);
+  private static final Logger LOG = EscapingLogger.of(PreallocatedSegment.class);
 
   private final Path file;
   private final Executor background;

@@ -27,6 +27,7 @@ import io.tidemark.internal.log.LogEvent.SnapshotInstalled;
 import io.tidemark.internal.log.LogEvent.SnapshotTaken;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 
 /**
@@ -231,8 +232,7 @@ public final class PartitionLog
   private void snapshotFailed(LogState state, SnapshotFailed signal) {
     if (!isRetryingSnapshot) {
       isRetryingSnapshot = true;
-      context
-          .getLog()
+      EscapingLogger.of(context.getLog())
           .warn(
               "cannot store a snapshot of [{}], so its deleted records still use disk space; retrying every second: {}",
               persistenceId().id(),

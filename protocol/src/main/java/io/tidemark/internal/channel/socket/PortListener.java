@@ -2,6 +2,7 @@ package io.tidemark.internal.channel.socket;
 
 import io.tidemark.internal.security.ConnectionLimits;
 import io.tidemark.internal.security.RateLimitedLogger;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.SelectionKey;
@@ -12,7 +13,6 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.slf4j.LoggerFactory;
 
 /**
  * Accepts TCP connections on one port, enforces the {@link ConnectionLimits}, and starts each
@@ -37,7 +37,7 @@ public final class PortListener implements SelectorLoop.Selectable {
       BiFunction<FramedConnection, Consumer<String>, FramedConnection.Handler> greeting) {}
 
   private final RateLimitedLogger log =
-      new RateLimitedLogger(LoggerFactory.getLogger(PortListener.class));
+      new RateLimitedLogger(EscapingLogger.of(PortListener.class));
   private final String port;
   private final SelectorLoop loop;
   private final Protocol protocol;

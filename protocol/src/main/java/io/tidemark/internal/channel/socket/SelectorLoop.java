@@ -2,6 +2,7 @@ package io.tidemark.internal.channel.socket;
 
 import io.tidemark.internal.dispatch.Trampoline;
 import io.tidemark.internal.security.RateLimitedLogger;
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.SelectableChannel;
@@ -13,7 +14,6 @@ import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicLong;
-import org.slf4j.LoggerFactory;
 
 /**
  * A thread that serves many non-blocking sockets with one NIO selector, and runs their timers. To
@@ -42,7 +42,7 @@ public final class SelectorLoop implements AutoCloseable {
   }
 
   private final RateLimitedLogger errors =
-      new RateLimitedLogger(LoggerFactory.getLogger(SelectorLoop.class));
+      new RateLimitedLogger(EscapingLogger.of(SelectorLoop.class));
   private final boolean runsActors;
   private final Selector selector;
   private final Thread thread;
@@ -153,8 +153,7 @@ public final class SelectorLoop implements AutoCloseable {
     try {
       socket.close();
     } catch (IOException e) {
-      LoggerFactory.getLogger(SelectorLoop.class)
-          .debug("cannot close {}: {}", socket, e.toString());
+      EscapingLogger.of(SelectorLoop.class).debug("cannot close {}: {}", socket, e.toString());
     }
   }
 

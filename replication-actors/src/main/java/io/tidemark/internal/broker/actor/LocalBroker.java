@@ -31,6 +31,7 @@ import io.tidemark.internal.replica.actor.PartitionReplica.AwaitRecords;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.ProducerIdOwnership;
 import io.tidemark.internal.security.RequestGate;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.BrokerMessage.DescribeReplica;
 import io.tidemark.internal.wire.BrokerMessage.DescribeTopic;
@@ -44,7 +45,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
@@ -53,7 +53,7 @@ import scala.concurrent.ExecutionContextExecutor;
  * replica or to the broker's actor.
  */
 public final class LocalBroker implements BrokerApi {
-  private static final Logger LOG = LoggerFactory.getLogger(NodeLoggerNames.BROKER);
+  private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.BROKER);
 
   private static final Duration DESCRIBE = Duration.ofSeconds(3);
 

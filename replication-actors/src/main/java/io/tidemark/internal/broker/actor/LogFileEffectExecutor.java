@@ -12,6 +12,7 @@ import io.tidemark.internal.replica.actor.BackgroundLogger;
 import io.tidemark.internal.replica.actor.LocalReplicas;
 import io.tidemark.internal.replica.actor.PartitionReplica;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.BrokerActorLookup;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicaMessage;
@@ -25,7 +26,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Repairs, quarantines and deletes log files as the broker's decision logic requests, and exchanges
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * deleted only after its replica has stopped.
  */
 final class LogFileEffectExecutor {
-  private static final Logger LOG = LoggerFactory.getLogger(NodeLoggerNames.BROKER);
+  private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.BROKER);
 
   /** Further requests for ranges are dropped; their senders ask another broker, or again. */
   private static final int MAX_SUPPLIES = 16;

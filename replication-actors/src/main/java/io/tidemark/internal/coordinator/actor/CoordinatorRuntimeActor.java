@@ -25,6 +25,7 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.replica.actor.CoreFaultReporter;
 import io.tidemark.internal.replica.actor.RemoteReplicas;
 import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.List;
@@ -232,9 +233,9 @@ public final class CoordinatorRuntimeActor
       faults.report(fault.decider(), fault.cause());
     } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
       if (report.warning()) {
-        getContext().getLog().warn(report.message());
+        EscapingLogger.of(getContext().getLog()).warn(report.message());
       } else {
-        getContext().getLog().info(report.message());
+        EscapingLogger.of(getContext().getLog()).info(report.message());
       }
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);

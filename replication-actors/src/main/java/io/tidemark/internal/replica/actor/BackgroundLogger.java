@@ -1,6 +1,7 @@
 package io.tidemark.internal.replica.actor;
 
 import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.internal.text.EscapingLogger;
 import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
@@ -52,7 +53,7 @@ public final class BackgroundLogger {
   }
 
   private void write(Consumer<Logger> line) {
-    Logger log = context.getLog();
+    Logger log = EscapingLogger.of(context.getLog());
     Map<String, String> source = MDC.getCopyOfContextMap();
     THREAD.execute(
         () -> {

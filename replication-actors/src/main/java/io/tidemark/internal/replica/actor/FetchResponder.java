@@ -8,12 +8,12 @@ import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.replica.PendingRequests;
 import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reads the records for a fetch that a replica has decided to answer, and sends the response.
@@ -36,11 +36,11 @@ public final class FetchResponder {
   /** Number of bytes that were sent to a throttled follower. */
   record Sent(int bytes) implements ReplicaMessage.Local {}
 
-  private static final Logger LOG = LoggerFactory.getLogger(NodeLoggerNames.REPLICA);
+  private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.REPLICA);
 
   /**
-   * Minimum interval between two error reports, because readers repeat failed fetches at their
-   * offsets.
+   * Minimum interval between two error reports, because readers repeat failed fetches and timestamp
+   * searches.
    */
   private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -132,10 +132,17 @@ public final class FetchResponder {
     return read.failed(readFailed(read.from(), failure));
   }
 
-  private ErrorCode readFailed(long offset, Throwable failure) {
+  private boolean mayLogFailure() {
     long now = System.nanoTime();
-    if (now - loggedAt >= QUIET_NANOS) {
-      loggedAt = now;
+    if (now - loggedAt < QUIET_NANOS) {
+      return false;
+    }
+    loggedAt = now;
+    return true;
+  }
+
+  private ErrorCode readFailed(long offset, Throwable failure) {
+    if (mayLogFailure()) {
       LOG.error(
           "cannot read {} on broker {} at offset {}; readers retry",
           name.get(),
@@ -147,12 +154,14 @@ public final class FetchResponder {
   }
 
   private ListOffsetsResponse readFailed(ReplicaEffect.FindAndAnswer find, Throwable failure) {
-    LOG.error(
-        "cannot search {} on broker {} for time {}; readers retry",
-        name.get(),
-        broker,
-        find.timestamp(),
-        failure);
+    if (mayLogFailure()) {
+      LOG.error(
+          "cannot search {} on broker {} for time {}; readers retry",
+          name.get(),
+          broker,
+          find.timestamp(),
+          failure);
+    }
     return ListOffsetsResponse.failed(
         ErrorCode.KAFKA_STORAGE_ERROR, find.notFound().currentLeader());
   }

@@ -42,6 +42,7 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.security.RequestGate;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.CallerResolver;
 import io.tidemark.internal.wire.ReplicaMessage;
@@ -537,11 +538,11 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     String message = "Replica of {} on broker {} in epoch {}: {}";
     Object[] arguments = {name(), node.self(), core.leaderEpoch(), report.message()};
     if (report.warning()) {
-      getContext().getLog().warn(message, arguments);
+      EscapingLogger.of(getContext().getLog()).warn(message, arguments);
     } else {
       // Logged at debug level, because a node can have thousands of replicas that often change
       // their roles.
-      getContext().getLog().debug(message, arguments);
+      EscapingLogger.of(getContext().getLog()).debug(message, arguments);
     }
   }
 

@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.internal.text.EscapingLogger;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,7 +26,6 @@ import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The nodes of a cluster, with the ids from 1, and the system of their client, 0: each an actor
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 public final class InProcessNodes {
   public static final int CLIENT = 0;
 
-  private static final Logger LOG = LoggerFactory.getLogger(InProcessNodes.class);
+  private static final Logger LOG = EscapingLogger.of(InProcessNodes.class);
   private static final String NAME = "tidemark";
   private static final String LIGHT = "tidemark-testkit-system.conf";
   private static final String HOST = "127.0.0.1";

@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.simulation;
 
+import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;
@@ -15,7 +16,6 @@ import java.util.jar.Attributes;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs code with the orders that {@code Set.of} has in other JVMs, through {@link
@@ -48,7 +48,7 @@ final class IterationOrderVariation {
       attach(writeJar());
       return Class.forName(AGENT, true, null).getMethod("inEachOrder", Runnable.class);
     } catch (IOException | ReflectiveOperationException e) {
-      LoggerFactory.getLogger(IterationOrderVariation.class)
+      EscapingLogger.of(IterationOrderVariation.class)
           .warn(
               "The kit cannot vary the order of Set.of and Map.of; use a JDK that allows agents: {}",
               e.toString());

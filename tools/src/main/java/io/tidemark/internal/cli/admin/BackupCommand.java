@@ -3,9 +3,9 @@ package io.tidemark.internal.cli.admin;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.protocol.controller.BackupCheck;
+import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -58,30 +58,31 @@ public final class BackupCommand implements Callable<Integer> {
       throw wrong("--from needs list or verify; a backup goes to the store of node --backup");
     }
     Backup taken = tasks.run("PUT", "backup", Map.of()).backups().get(0);
-    System.out.println("The backup of " + taken.time() + " is complete");
+    EscapingPrinter.out().println("The backup of " + taken.time() + " is complete");
     return 0;
   }
 
   private static int print(List<Backup> backups) {
     if (backups.isEmpty()) {
-      System.err.println("The store has no complete backup");
+      EscapingPrinter.err().println("The store has no complete backup");
     }
-    backups.forEach(it -> System.out.printf("%-24s  cluster %s%n", it.time(), it.clusterId()));
+    backups.forEach(
+        it -> EscapingPrinter.out().printf("%-24s  cluster %s%n", it.time(), it.clusterId()));
     return 0;
   }
 
   private static int print(BackupCheck check) {
-    check.problems().forEach(it -> System.out.println(BackupTaskClient.printable(it)));
+    check.problems().forEach(it -> EscapingPrinter.out().println(it));
     // A script that checks a mistyped directory must not report success.
     boolean isSound = check.problems().isEmpty() && check.backups() > 0;
     String verdict = check.problems().isEmpty() ? "the store has no backup" : "SOME ARE DAMAGED";
-    System.out.printf(
-        Locale.ROOT,
-        "Checked %,d backups, with %,d objects and %,.1f MB: %s%n",
-        check.backups(),
-        check.objects(),
-        check.bytes() / 1e6,
-        isSound ? "all can be restored" : verdict);
+    EscapingPrinter.out()
+        .printf(
+            "Checked %,d backups, with %,d objects and %,.1f MB: %s%n",
+            check.backups(),
+            check.objects(),
+            check.bytes() / 1e6,
+            isSound ? "all can be restored" : verdict);
     return isSound ? 0 : 1;
   }
 

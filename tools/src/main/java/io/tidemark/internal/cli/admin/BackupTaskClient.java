@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.internal.protocol.controller.BackupCheck;
+import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
@@ -64,7 +65,7 @@ public final class BackupTaskClient {
           String step = answer.get("progress").get("step").asText();
           if (answer.path("warning").asBoolean()) {
             progress.end();
-            System.err.println(printable(step));
+            EscapingPrinter.err().println(step);
           }
           return new Result(backups, mapper.treeToValue(answer.get("check"), BackupCheck.class));
         }
@@ -79,13 +80,7 @@ public final class BackupTaskClient {
 
   private void show(JsonNode it) {
     long total = Math.max(1, it.get("total").asLong());
-    progress.show(
-        printable(it.get("step").asText()), Math.min(total, it.get("done").asLong()), total);
-  }
-
-  /** The names in a store are not ours, and must not send commands to the terminal. */
-  static String printable(String text) {
-    return text.replaceAll("\\p{Cc}", "?");
+    progress.show(it.get("step").asText(), Math.min(total, it.get("done").asLong()), total);
   }
 
   private static String query(Map<String, String> parameters) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.time.Instant;
@@ -52,17 +53,18 @@ public final class HistoryCommand implements Callable<Integer> {
     if (page.hasNonNull("state")) {
       print("durable state ", page.get("state"));
     }
-    System.err.printf(
-        "%s: the highest sequence number is %s%s%n",
-        id,
-        page.get("highest").asLong(),
-        deletedTo > 0 ? "; events up to %s are deleted".formatted(deletedTo) : "");
+    EscapingPrinter.err()
+        .printf(
+            "%s: the highest sequence number is %s%s%n",
+            id,
+            page.get("highest").asLong(),
+            deletedTo > 0 ? "; events up to %s are deleted".formatted(deletedTo) : "");
     return 0;
   }
 
   private void print(String prefix, JsonNode it) {
     if (json) {
-      System.out.println(it);
+      EscapingPrinter.out().println(it);
       return;
     }
     // An event may have any characters, also those that control a terminal.
@@ -74,6 +76,6 @@ public final class HistoryCommand implements Callable<Integer> {
                 Instant.ofEpochMilli(it.get("timeMs").asLong()),
                 it.get("type").asText(),
                 it.get("value").asText());
-    System.out.println(line.replaceAll("\\p{Cc}", " "));
+    EscapingPrinter.out().println(line);
   }
 }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.text.EscapingPrinter;
 import io.tidemark.machine.internal.core.model.MachineView;
 import java.io.IOException;
 import java.time.Instant;
@@ -77,13 +78,13 @@ public final class MachineCommand implements Callable<Integer> {
     }
     if (id.isEmpty()) {
       JsonNode parked = api.call("GET", path("parked"), "parked");
-      parked.forEach(json ? System.out::println : MachineCommand::printParked);
-      System.err.printf("Parked work of type '%s': %s listed%n", type, parked.size());
+      parked.forEach(json ? EscapingPrinter.out()::println : MachineCommand::printParked);
+      EscapingPrinter.err().printf("Parked work of type '%s': %s listed%n", type, parked.size());
       return 0;
     }
     JsonNode machine = api.call("GET", path("machine") + "&from=" + encode(from), "machine");
     if (json) {
-      System.out.println(machine);
+      EscapingPrinter.out().println(machine);
     } else {
       printMachine(
           new ObjectMapper()
@@ -99,7 +100,7 @@ public final class MachineCommand implements Callable<Integer> {
           spec.commandLine(), "--discard-messages-to concerns all machines; give no ID and no key");
     }
     JsonNode count = api.call("DELETE", path("parked") + "&to=" + encode(receiver), "discarded");
-    System.out.printf("Discarded %s messages to type '%s'%n", count.asLong(), receiver);
+    EscapingPrinter.out().printf("Discarded %s messages to type '%s'%n", count.asLong(), receiver);
     return 0;
   }
 
@@ -112,9 +113,10 @@ public final class MachineCommand implements Callable<Integer> {
     int missing = 0;
     for (String key : keys) {
       if (api.call(method, path("parked") + "&key=" + encode(key), "found").asBoolean()) {
-        System.out.printf("%s '%s' of machine '%s'%n", done, key, id);
+        EscapingPrinter.out().printf("%s '%s' of machine '%s'%n", done, key, id);
       } else {
-        System.err.printf("Machine '%s' has no parked work with the key '%s'%n", id, key);
+        EscapingPrinter.err()
+            .printf("Machine '%s' has no parked work with the key '%s'%n", id, key);
         missing++;
       }
     }
@@ -137,13 +139,14 @@ public final class MachineCommand implements Callable<Integer> {
         it.problem().isEmpty()
             ? "State: " + (it.stateType() + " " + it.state()).strip()
             : "The state is not shown: " + it.problem());
-    System.out.printf("%nTimers, calls and messages:%s%n", it.work().isEmpty() ? " none" : "");
+    EscapingPrinter.out()
+        .printf("%nTimers, calls and messages:%s%n", it.work().isEmpty() ? " none" : "");
     it.work().forEach(MachineCommand::printWork);
     if (it.hasMoreWork()) {
       print("  and more");
     }
-    System.out.printf(
-        "%nEvents in the log, newest first:%s%n", it.events().isEmpty() ? " none" : "");
+    EscapingPrinter.out()
+        .printf("%nEvents in the log, newest first:%s%n", it.events().isEmpty() ? " none" : "");
     for (MachineView.Event event : it.events()) {
       print(
           "  %s  %s  %s %s"
@@ -181,6 +184,6 @@ public final class MachineCommand implements Callable<Integer> {
 
   /** IDs, values and reasons may have any characters, also those that control a terminal. */
   private static void print(String line) {
-    System.out.println(line.replaceAll("\\p{Cc}", " "));
+    EscapingPrinter.out().println(line);
   }
 }

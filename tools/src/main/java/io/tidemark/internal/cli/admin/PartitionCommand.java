@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.internal.cli.console.ReplicaLogDrawing;
 import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.text.EscapingPrinter;
 import io.tidemark.management.internal.status.ClusterHistoryEvent;
 import io.tidemark.management.internal.status.PartitionReport;
 import io.tidemark.management.internal.status.QuantityFormatter;
@@ -52,11 +53,12 @@ public final class PartitionCommand implements Callable<Integer> {
                 .formatted(DashboardApiClient.encode(topic), partition),
             "replicas");
     if (json) {
-      System.out.println(answer);
+      EscapingPrinter.out().println(answer);
     } else {
       ObjectMapper mapper =
           new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-      linesOf(mapper.treeToValue(answer, PartitionReport.class)).forEach(System.out::println);
+      linesOf(mapper.treeToValue(answer, PartitionReport.class))
+          .forEach(EscapingPrinter.out()::println);
     }
     return 0;
   }

@@ -3,6 +3,7 @@ package io.tidemark.internal.cli.admin;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
@@ -32,9 +33,10 @@ public final class RaiseFeatureLevelCommand implements Callable<Integer> {
     } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
       throw api.noAnswer(e);
     }
-    System.out.println(
-        "The cluster is at feature level %s, the highest one that all nodes support"
-            .formatted(answer.get("level").asInt()));
+    EscapingPrinter.out()
+        .println(
+            "The cluster is at feature level %s, the highest one that all nodes support"
+                .formatted(answer.get("level").asInt()));
     return 0;
   }
 }

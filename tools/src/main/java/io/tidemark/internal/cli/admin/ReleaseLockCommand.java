@@ -2,6 +2,7 @@ package io.tidemark.internal.cli.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -27,10 +28,10 @@ public final class ReleaseLockCommand implements Callable<Integer> {
     JsonNode released =
         api.call("DELETE", "lock?name=" + DashboardApiClient.encode(name), "released");
     if (released.isEmpty()) {
-      System.err.printf("Lock '%s' has no holder%n", name);
+      EscapingPrinter.err().printf("Lock '%s' has no holder%n", name);
       return 1;
     }
-    System.out.printf("Took lock '%s' from its holder %s%n", name, released.get(0));
+    EscapingPrinter.out().printf("Took lock '%s' from its holder %s%n", name, released.get(0));
     return 0;
   }
 }

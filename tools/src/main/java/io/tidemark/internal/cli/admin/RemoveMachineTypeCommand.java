@@ -1,6 +1,7 @@
 package io.tidemark.internal.cli.admin;
 
 import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -26,7 +27,7 @@ public final class RemoveMachineTypeCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     api.call("DELETE", "type?type=" + DashboardApiClient.encode(name), "done");
-    System.out.printf("Removed machine type '%s'%n", name);
+    EscapingPrinter.out().printf("Removed machine type '%s'%n", name);
     return 0;
   }
 }

@@ -2,6 +2,7 @@ package io.tidemark.internal.cli.admin;
 
 import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -50,7 +51,7 @@ public final class SkipEventCommand implements Callable<Integer> {
                 DashboardApiClient.encode(id),
                 number);
     api.call("PUT", call, "skipped");
-    System.out.printf("%s skips event %s of %s at its next retry%n", reader, number, id);
+    EscapingPrinter.out().printf("%s skips event %s of %s at its next retry%n", reader, number, id);
     return 0;
   }
 }

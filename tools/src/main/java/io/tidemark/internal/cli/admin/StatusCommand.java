@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.text.UntrustedText;
 import io.tidemark.management.internal.status.diagnosis.ClusterStatusReport;
 import java.io.IOException;
 import java.net.URI;
@@ -60,7 +61,8 @@ public final class StatusCommand implements Callable<Integer> {
       JsonNode answer = DashboardApiClient.fetch(uri, mapper, "problems");
       ClusterStatusReport status = mapper.treeToValue(answer, ClusterStatusReport.class);
       return new Outcome(
-          status.healthy() ? 0 : 1, json ? answer.toString() : StatusFormatter.of(status));
+          status.healthy() ? 0 : 1,
+          json ? UntrustedText.escape(answer.toString()) : StatusFormatter.of(status));
     } catch (IOException e) {
       String reason = e instanceof UnknownHostException ? "unknown host" : e.getMessage();
       String text =
@@ -68,9 +70,10 @@ public final class StatusCommand implements Callable<Integer> {
               .formatted(api.at(), reason);
       return new Outcome(
           NO_STATUS,
-          json
-              ? mapper.createObjectNode().put("healthy", false).put("summary", text).toString()
-              : text);
+          UntrustedText.escape(
+              json
+                  ? mapper.createObjectNode().put("healthy", false).put("summary", text).toString()
+                  : text));
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.admin;
 
+import io.tidemark.internal.text.UntrustedText;
 import io.tidemark.management.internal.status.MachineSummary;
 import io.tidemark.management.internal.status.NodeReport;
 import io.tidemark.management.internal.status.QuantityFormatter;
@@ -87,7 +88,7 @@ final class StatusFormatter {
                             it.text())));
     // Clients choose the names of groups, and must not send commands to the terminal with them.
     return lines.stream()
-        .map(it -> it.replaceAll("\\p{Cc}", "?"))
+        .map(UntrustedText::escape)
         .collect(Collectors.joining(System.lineSeparator()));
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.console;
 
+import io.tidemark.internal.text.UntrustedText;
 import java.io.Console;
 import java.io.PrintStream;
 import java.util.function.LongSupplier;
@@ -48,11 +49,20 @@ public final class ProgressBar {
     if (terminal) {
       int filled = all == 0 ? WIDTH : (int) (WIDTH * done / all);
       String bar = "#".repeat(filled) + ".".repeat(WIDTH - filled);
-      out.print((news && open ? "\n" : "") + "\r" + bar + " " + what + " " + done + "/" + all);
+      out.print(
+          (news && open ? "\n" : "")
+              + "\r"
+              + bar
+              + " "
+              + UntrustedText.escape(what)
+              + " "
+              + done
+              + "/"
+              + all);
       out.flush();
       open = true;
     } else {
-      out.println(what + ": " + done + " of " + all);
+      out.println(UntrustedText.escape(what) + ": " + done + " of " + all);
     }
   }
 
@@ -65,7 +75,7 @@ public final class ProgressBar {
 
   public synchronized void report(String message) {
     end();
-    out.println(message);
+    out.println(UntrustedText.escape(message));
   }
 
   public synchronized void end() {

@@ -9,6 +9,7 @@ import io.tidemark.internal.inspect.LogInspectionReport;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.text.EscapingPrinter;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -23,13 +24,13 @@ import java.util.Map;
 final class JsonInspectionOutput implements InspectionOutput {
   private static final ObjectMapper MAPPER = new ObjectMapper();
 
-  private final PrintStream out;
+  private final EscapingPrinter out;
   private String directory = "";
   private PartitionNames names;
   private String persistenceId = "";
 
   JsonInspectionOutput(PrintStream out) {
-    this.out = out;
+    this.out = new EscapingPrinter(out);
   }
 
   private static Map<String, Object> line(String type) {

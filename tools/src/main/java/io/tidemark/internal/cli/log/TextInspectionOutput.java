@@ -8,6 +8,8 @@ import io.tidemark.internal.inspect.LogInspectionReport.Damaged;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.text.EscapingPrinter;
+import io.tidemark.internal.text.UntrustedText;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -29,12 +31,12 @@ final class TextInspectionOutput implements InspectionOutput {
   private static final int LONGEST_VALUE = 1_000;
   private static final String ROW = "%-21s %-21s %6s %10s %9s %12s  %s%n";
 
-  private final PrintStream out;
+  private final EscapingPrinter out;
   private boolean headed;
   private PartitionNames names;
 
   TextInspectionOutput(PrintStream out) {
-    this.out = out;
+    this.out = new EscapingPrinter(out);
   }
 
   @Override
@@ -244,7 +246,6 @@ final class TextInspectionOutput implements InspectionOutput {
   public void total(InspectionOutput.Total total) {
     double seconds = total.nanos() / 1e9;
     out.printf(
-        Locale.ROOT,
         "%d persistence ids, %d entries, %.1f MB in %.2f s (%.0f MB/s): %s%n",
         total.logs(),
         total.entries(),
@@ -288,22 +289,6 @@ final class TextInspectionOutput implements InspectionOutput {
   }
 
   private static String printable(String text) {
-    StringBuilder printable = new StringBuilder(text.length());
-    text.codePoints()
-        .forEach(
-            c -> {
-              int type = Character.getType(c);
-              if (c == '\\') {
-                printable.append("\\\\");
-              } else if (type == Character.CONTROL
-                  || type == Character.FORMAT
-                  || type == Character.LINE_SEPARATOR
-                  || type == Character.PARAGRAPH_SEPARATOR) {
-                printable.append("\\u{").append(Integer.toHexString(c)).append('}');
-              } else {
-                printable.appendCodePoint(c);
-              }
-            });
-    return printable.toString();
+    return UntrustedText.escape(text.replace("\\", "\\\\"));
   }
 }

@@ -4,6 +4,7 @@ import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.quorum.EpochLimits;
+import io.tidemark.internal.text.EscapingPrinter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -51,13 +52,15 @@ public final class QuorumCommand implements Runnable {
         if (EpochLimits.isDamaged(state)) {
           int after = EpochLimits.repaired(state);
           log.write(new LogEvent.VoteRecorded(new LogEvent.QuorumVote(after, -1, -1, null)));
-          System.out.println(
-              "%s: replaced the damaged quorum epoch %s by %s; the node can be started"
-                  .formatted(node.directory(), before, after));
+          EscapingPrinter.out()
+              .println(
+                  "%s: replaced the damaged quorum epoch %s by %s; the node can be started"
+                      .formatted(node.directory(), before, after));
         } else {
-          System.out.println(
-              "%s: quorum epoch %s is sound; nothing was changed"
-                  .formatted(node.directory(), before));
+          EscapingPrinter.out()
+              .println(
+                  "%s: quorum epoch %s is sound; nothing was changed"
+                      .formatted(node.directory(), before));
         }
       }
       return 0;

@@ -19,6 +19,7 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -93,9 +94,10 @@ final class QuorumForkCommand implements Callable<Integer> {
               "belongs to another cluster than " + directories.get(0));
     }
     if (!force) {
-      System.out.printf(
-          "Nothing was changed. With --force, %s leave cluster %s for good.%n",
-          directories, copies.get(0).cluster());
+      EscapingPrinter.out()
+          .printf(
+              "Nothing was changed. With --force, %s leave cluster %s for good.%n",
+              directories, copies.get(0).cluster());
       return 0;
     }
     UUID cluster = into == null ? UUID.randomUUID() : into;
@@ -119,9 +121,10 @@ final class QuorumForkCommand implements Callable<Integer> {
         }
       }
     }
-    System.out.printf(
-        "%s now belong to cluster %s.%nFor each other copy, run: tidemark quorum fork --force --into %2$s DIR%nThen start all nodes, with their own addresses in tidemark.controller.voters.%nTimers, calls, jobs and outboxes wait until you run 'tidemark restore --finish' there.%n",
-        directories, cluster);
+    EscapingPrinter.out()
+        .printf(
+            "%s now belong to cluster %s.%nFor each other copy, run: tidemark quorum fork --force --into %2$s DIR%nThen start all nodes, with their own addresses in tidemark.controller.voters.%nTimers, calls, jobs and outboxes wait until you run 'tidemark restore --finish' there.%n",
+            directories, cluster);
     return 0;
   }
 

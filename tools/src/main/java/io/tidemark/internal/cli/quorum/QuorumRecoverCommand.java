@@ -8,6 +8,7 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.text.EscapingPrinter;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,17 +49,19 @@ final class QuorumRecoverCommand implements Callable<Integer> {
       RegisteredBroker self = image.brokers().get(id);
       node.check(self != null, "its node has no metadata of a cluster yet; choose another node");
 
-      System.out.println(
-          "Node %s has the metadata up to epoch %s, offset %s. Its voters are %s."
-              .formatted(
-                  id,
-                  state.lastEpoch(),
-                  state.endOffset(),
-                  state.voters().stream().map(Voter::id).toList()));
+      EscapingPrinter.out()
+          .println(
+              "Node %s has the metadata up to epoch %s, offset %s. Its voters are %s."
+                  .formatted(
+                      id,
+                      state.lastEpoch(),
+                      state.endOffset(),
+                      state.voters().stream().map(Voter::id).toList()));
       describeRisks(id, image, log.storage().persistenceIds());
       if (!force) {
-        System.out.println(
-            "Nothing was changed. With --force, node %s becomes the only voter.".formatted(id));
+        EscapingPrinter.out()
+            .println(
+                "Nothing was changed. With --force, node %s becomes the only voter.".formatted(id));
         return 0;
       }
       long generation =
@@ -67,16 +70,19 @@ final class QuorumRecoverCommand implements Callable<Integer> {
       // First, because the new epochs must never appear in the old generation.
       directory.recordGeneration(generation);
       log.recover(image);
-      System.out.println(
-          "Node %s is the only voter of generation %s. Start it, and then all other nodes."
-              .formatted(id, generation));
+      EscapingPrinter.out()
+          .println(
+              "Node %s is the only voter of generation %s. Start it, and then all other nodes."
+                  .formatted(id, generation));
     }
     return 0;
   }
 
   private static void describeRisks(int id, MetadataImage image, List<String> logs) {
-    System.out.println("Later changes of topics, ACLs and settings are lost, if there were any.");
-    System.out.println("Each partition continues with the longest log that its replicas report.");
+    EscapingPrinter.out()
+        .println("Later changes of topics, ACLs and settings are lost, if there were any.");
+    EscapingPrinter.out()
+        .println("Each partition continues with the longest log that its replicas report.");
     List<String> whole = new ArrayList<>();
     List<String> behind = new ArrayList<>();
     List<String> elsewhere = new ArrayList<>();
@@ -89,8 +95,8 @@ final class QuorumRecoverCommand implements Callable<Integer> {
               (isComplete ? whole : incomplete)
                   .add(image.nameOf(partition) + " on nodes " + state.replicas());
             });
-    System.out.println(
-        "Partitions that were in sync here, as far as this node knows: " + whole.size());
+    EscapingPrinter.out()
+        .println("Partitions that were in sync here, as far as this node knows: " + whole.size());
     list("Partitions that were not in sync here, and may lose their last records", behind);
     list(
         "Partitions without a replica here, which stay offline if their nodes are lost", elsewhere);
@@ -103,10 +109,13 @@ final class QuorumRecoverCommand implements Callable<Integer> {
   }
 
   private static void list(String title, List<String> names) {
-    System.out.println(title + ": " + names.size());
-    names.stream().sorted().limit(MAX_NAMES).forEach(name -> System.out.println("  " + name));
+    EscapingPrinter.out().println(title + ": " + names.size());
+    names.stream()
+        .sorted()
+        .limit(MAX_NAMES)
+        .forEach(name -> EscapingPrinter.out().println("  " + name));
     if (names.size() > MAX_NAMES) {
-      System.out.println("  and %s more".formatted(names.size() - MAX_NAMES));
+      EscapingPrinter.out().println("  and %s more".formatted(names.size() - MAX_NAMES));
     }
   }
 }

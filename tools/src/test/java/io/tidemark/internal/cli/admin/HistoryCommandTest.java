@@ -47,7 +47,8 @@ class HistoryCommandTest {
     }
 
     assertEquals(
-        List.of("2  1970-01-01T00:00:00Z  Paid a b", "3  1970-01-01T00:00:00Z  Paid a b"),
+        List.of(
+            "2  1970-01-01T00:00:00Z  Paid a\\u001bb", "3  1970-01-01T00:00:00Z  Paid a\\u001bb"),
         printed.toString(UTF_8).lines().toList());
   }
 }

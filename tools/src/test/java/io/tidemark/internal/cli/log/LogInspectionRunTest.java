@@ -102,7 +102,7 @@ class LogInspectionRunTest {
     assertEquals(
 """
 sequence numbers      offsets                epoch    entries snapshots        bytes  persistence id
-1..3                  -                          -          3         1        65536  "cart|\\u{1b}[2J"
+1..3                  -                          -          3         1        65536  "cart|\\u001b[2J"
 1..4                  0..2                       4          4         1        65536  "orders-0@1"
 """,
         afterIdentity(text(InspectionOutput.Task.LIST, InspectionOutput.Range.ALL)));
@@ -120,7 +120,7 @@ snapshot 4 at TIME, 305 bytes, serializer 7216001 manifest "S"
 1 at TIME in 0000000000000000001.seg:64 leader-epoch-started epoch 0 startOffset 0, 18 bytes
 2 at TIME in 0000000000000000001.seg:176 batches-appended highWatermark 0, 122 bytes
   batch offsets 0..1 epoch 0 producer 9/1 sequence 5..6 records 2 bytes 100 codec none crc ok
-    0 at 2023-11-14T22:13:20Z key "key" value "two\\u{a}cups"
+    0 at 2023-11-14T22:13:20Z key "key" value "two\\u000acups"
     1 at 2023-11-14T22:13:20.001Z key null value 0xff7f headers "source"="shop"
 3 at TIME in 0000000000000000001.seg:392 leader-epoch-started epoch 4 startOffset 2, 18 bytes
 4 at TIME in 0000000000000000001.seg:504 batches-appended highWatermark 2, 111 bytes
@@ -141,7 +141,7 @@ leader-epoch-checkpoint
     assertEquals(
 """
 
-persistence id "cart|\\u{1b}[2J"
+persistence id "cart|\\u001b[2J"
 snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
 1 at TIME in 0000000000000000001.seg:64 event of serializer 20 manifest "", 3 bytes
 2 at TIME in 0000000000000000001.seg:160 event of serializer 20 manifest "", 4 bytes

@@ -1,0 +1,70 @@
+package io.tidemark.internal.supervision;
+
+import akka.actor.typed.Behavior;
+import akka.actor.typed.ExtensibleBehavior;
+import akka.actor.typed.Signal;
+import akka.actor.typed.TypedActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import io.tidemark.internal.text.EscapedException;
+
+/**
+ * Wraps a behavior so that its exceptions are safe to log. Akka's supervision logs the exception of
+ * a failed actor with its own logger, which would print user input in the message as it is.
+ *
+ * <p>This is not a {@code BehaviorInterceptor}, because Akka would allocate a new wrapper for each
+ * message.
+ */
+class FailureEscapingBehavior<T> extends ExtensibleBehavior<T> {
+  private Behavior<T> current = Behaviors.empty();
+
+  /** Called with the original exception, before Akka sees it. */
+  void failed(Throwable cause) {}
+
+  /** Called when the wrapped behavior stops itself. */
+  void stopped(Behavior<T> last) {}
+
+  final Behavior<T> start(TypedActorContext<T> context, Behavior<T> actor) {
+    try {
+      Behavior<T> started = become(context, Behavior.start(actor, context));
+      return Behavior.isAlive(started) ? this : started;
+    } catch (Throwable e) {
+      beforeRethrow(e);
+      throw e;
+    }
+  }
+
+  @Override
+  public final Behavior<T> receive(TypedActorContext<T> context, T message) {
+    try {
+      return become(context, Behavior.interpretMessage(current, context, message));
+    } catch (Throwable e) {
+      beforeRethrow(e);
+      throw e;
+    }
+  }
+
+  @Override
+  public Behavior<T> receiveSignal(TypedActorContext<T> context, Signal signal) {
+    try {
+      return become(context, Behavior.interpretSignal(current, context, signal));
+    } catch (Throwable e) {
+      beforeRethrow(e);
+      throw e;
+    }
+  }
+
+  private Behavior<T> become(TypedActorContext<T> context, Behavior<T> result) {
+    Behavior<T> next = Behavior.canonicalize(result, current, context);
+    if (Behavior.isAlive(next)) {
+      current = next;
+      return Behavior.isUnhandled(result) ? result : Behaviors.same();
+    }
+    stopped(next);
+    return next;
+  }
+
+  private void beforeRethrow(Throwable cause) {
+    failed(cause);
+    EscapedException.throwIfUnsafe(cause);
+  }
+}

@@ -1,0 +1,42 @@
+package io.tidemark.internal.text;
+
+import java.io.PrintStream;
+import java.util.Arrays;
+import java.util.Locale;
+
+/**
+ * Prints the output of command-line tools, which show IDs, values and failure reasons that end
+ * users may have chosen. Everything but a format string is escaped, so a line ends only where the
+ * tool itself ends it.
+ */
+public record EscapingPrinter(PrintStream stream) {
+  public static EscapingPrinter out() {
+    return new EscapingPrinter(System.out);
+  }
+
+  public static EscapingPrinter err() {
+    return new EscapingPrinter(System.err);
+  }
+
+  public void println() {
+    stream.println();
+  }
+
+  /** Prints exactly one line. */
+  public void println(Object line) {
+    stream.println(UntrustedText.escape(String.valueOf(line)));
+  }
+
+  /** Formats in the root locale. The format must be a constant, because it is not escaped. */
+  @SuppressWarnings("AnnotateFormatMethod") // The library does not depend on that annotation.
+  public void printf(String format, Object... arguments) {
+    stream.printf(
+        Locale.ROOT, format, Arrays.stream(arguments).map(EscapingPrinter::escape).toArray());
+  }
+
+  /** Numbers and times keep their types, which their format specifiers need. */
+  private static Object escape(Object argument) {
+    String text = String.valueOf(argument);
+    return UntrustedText.isSafe(text) ? argument : UntrustedText.escape(text);
+  }
+}

@@ -1,0 +1,6 @@
+/**
+ * Keeps text from outside, such as IDs and exception messages, from forging log lines or
+ * controlling a terminal. {@link UntrustedText} defines the escaping. {@link EscapingLogger}
+ * applies it to logs, and {@link EscapingPrinter} to the output of the command line.
+ */
+package io.tidemark.internal.text;
