@@ -10,6 +10,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
 import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Determines where a new consumer group with {@code offset-reset = latest} starts in a topic. This
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * partition without an offset must then have been added later, and is read from its beginning.
  */
 final class InitialGroupOffsets {
-  private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
+  private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
   private static final Duration BACKOFF = Duration.ofSeconds(1);
   private static final int PARALLELISM = 16;
 

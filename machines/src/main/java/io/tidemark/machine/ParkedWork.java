@@ -2,10 +2,10 @@ package io.tidemark.machine;
 
 import akka.annotation.ApiMayChange;
 import io.tidemark.client.internal.core.session.SessionOperation;
+import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.machine.internal.RuntimeRequestSender;
 import io.tidemark.machine.internal.core.model.MachineCall;
-import io.tidemark.machine.internal.core.model.MachineCall.Operation;
 import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.model.Payload;
 import java.time.Duration;
@@ -48,7 +48,7 @@ public final class ParkedWork {
    * items appear once earlier ones are resolved.
    */
   public CompletionStage<List<ParkedWorkItem>> list() {
-    return callEach(Operation.LIST_PARKED, "", 0, new ArrayList<>())
+    return callEach(MachineOperation.LIST_PARKED, "", 0, new ArrayList<>())
         .thenApply(
             lists ->
                 lists.stream()
@@ -75,12 +75,12 @@ public final class ParkedWork {
   @ApiMayChange
   public CompletionStage<Long> discardMessagesTo(String receiver) {
     MachineCall.checked("name of a type", receiver);
-    return callEach(Operation.DISCARD_MESSAGES, receiver, 0, new ArrayList<>())
+    return callEach(MachineOperation.DISCARD_MESSAGES, receiver, 0, new ArrayList<>())
         .thenApply(counts -> counts.stream().mapToLong(it -> Long.parseLong(it.type())).sum());
   }
 
   private CompletionStage<List<Payload>> callEach(
-      Operation operation, String key, int partition, List<Payload> found) {
+      MachineOperation operation, String key, int partition, List<Payload> found) {
     AtomicInteger partitions = new AtomicInteger();
     IntUnaryOperator route =
         count -> {
@@ -105,7 +105,7 @@ public final class ParkedWork {
    * @throws IllegalArgumentException if the ID or the key does not have 1 to 1,000 characters
    */
   public CompletionStage<Boolean> retry(String machineId, String key) {
-    return change(Operation.RETRY_TIMER, machineId, key);
+    return change(MachineOperation.RETRY_TIMER, machineId, key);
   }
 
   /**
@@ -118,10 +118,10 @@ public final class ParkedWork {
    * @throws IllegalArgumentException if the ID or the key does not have 1 to 1,000 characters
    */
   public CompletionStage<Boolean> discard(String machineId, String key) {
-    return change(Operation.DISCARD_TIMER, machineId, key);
+    return change(MachineOperation.DISCARD_TIMER, machineId, key);
   }
 
-  private CompletionStage<Boolean> change(Operation operation, String id, String key) {
+  private CompletionStage<Boolean> change(MachineOperation operation, String id, String key) {
     MachineCall.checked("machine ID", id);
     MachineCall.checked("key of a timer", key);
     return call(operation, id, key, count -> MachineCall.partitionOf(id, count))
@@ -129,8 +129,8 @@ public final class ParkedWork {
   }
 
   private CompletionStage<Payload> call(
-      Operation operation, String id, String key, IntUnaryOperator route) {
-    Kind kind = operation == Operation.LIST_PARKED ? Kind.READ : Kind.COMMANDS;
+      MachineOperation operation, String id, String key, IntUnaryOperator route) {
+    Kind kind = operation == MachineOperation.LIST_PARKED ? Kind.READ : Kind.COMMANDS;
     String what = "A call to the parked work of type '%s'".formatted(type);
     return calls.call(what, kind, new MachineCall(operation, id, key, Payload.NONE), route);
   }

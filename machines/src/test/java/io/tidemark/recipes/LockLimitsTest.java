@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import io.tidemark.internal.memory.CapacityLimit;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
@@ -55,8 +56,7 @@ class LockLimitsTest {
 
   private void run(String lock, String key, Object command) {
     leader.command(
-        new MachineCall(MachineCall.Operation.HANDLE, lock, key, logic.encodeCall(command))
-            .encode());
+        new MachineCall(MachineOperation.HANDLE, lock, key, logic.encodeCall(command)).encode());
   }
 
   @Test

@@ -5,12 +5,12 @@ import static io.tidemark.simulation.Simulation.MS;
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.machine.internal.core.messaging.Delivery;
 import io.tidemark.machine.internal.core.messaging.SimMachines.Work;
 import io.tidemark.machine.internal.core.model.MachineCall;
-import io.tidemark.machine.internal.core.model.MachineCall.Operation;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.simulation.engine.SeededRandom;
@@ -104,8 +104,9 @@ public final class TransferClient {
     List<Work> parked = List.copyOf(sim.transfers.history().parked.keySet());
     if (!parked.isEmpty()) {
       Work it = random.oneOf(parked);
-      Operation operation = random.oneOf(List.of(Operation.RETRY_TIMER, Operation.DISCARD_TIMER));
-      if (operation == Operation.DISCARD_TIMER) {
+      MachineOperation operation =
+          random.oneOf(List.of(MachineOperation.RETRY_TIMER, MachineOperation.DISCARD_TIMER));
+      if (operation == MachineOperation.DISCARD_TIMER) {
         sim.transfers.discards.add(it);
       }
       submit(new MachineCall(operation, it.id(), it.key(), Payload.NONE));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.LoggingTestKit;
 import akka.actor.testkit.typed.javadsl.ManualTime;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
@@ -58,6 +59,22 @@ class FatalFailureMonitorTest {
     spawn(ActorFailurePolicy.FAIL_NODE, Behaviors.setup(context -> bug()));
 
     assertThat(reason()).endsWith("bug");
+  }
+
+  @Test
+  void akka_logs_the_exception_of_a_restarted_actor_escaped() {
+    ActorRef<Runnable> actor = spawn(ActorFailurePolicy.RESTART, worker);
+
+    LoggingTestKit.error("a\\u000ab")
+        .expect(
+            kit.system(),
+            () -> {
+              actor.tell(
+                  () -> {
+                    throw new IllegalStateException("a\nb");
+                  });
+              return null;
+            });
   }
 
   @Test

@@ -22,6 +22,7 @@ public final class TopicName {
   public static final String MACHINES = "__machines.";
 
   public static final String LOCKS = MACHINES + "locks";
+  public static final String JOBS = MACHINES + "tidemark.jobs";
 
   /** The topic of the default replicated journal. Others add a dot and their name. */
   public static final String JOURNAL = "__journal";

@@ -6,11 +6,17 @@ import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.replica.CoordinatorRequest;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
 import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.slf4j.Logger;
 
@@ -21,37 +27,100 @@ final class AuditLog {
       EnumSet.of(Operation.CREATE, Operation.ALTER, Operation.ALTER_CONFIGS, Operation.DELETE);
 
   private static final int MAX_TASKS = 32;
+  private static final int MAX_AMBIGUOUS_LINES = 10;
+  private static final int MAX_COUNTERS = 10_000;
+  private static final long HOUR_NANOS = 3_600_000_000_000L;
+
+  /**
+   * A request that timed out or lost its leader may have had its effect, so it gets a line, too.
+   */
+  private static final Set<ErrorCode> POSSIBLY_DONE =
+      EnumSet.of(
+          ErrorCode.NONE,
+          ErrorCode.REQUEST_TIMED_OUT,
+          ErrorCode.NOT_CONTROLLER,
+          ErrorCode.NOT_LEADER_OR_FOLLOWER,
+          ErrorCode.NOT_COORDINATOR,
+          ErrorCode.KAFKA_STORAGE_ERROR,
+          ErrorCode.UNKNOWN_SERVER_ERROR);
 
   private final RateLimitedLogger denials = new RateLimitedLogger(LOG);
 
   /** The last lines about tasks of the backup, whose callers repeat a request until it is done. */
   private final Deque<String> tasks = new ArrayDeque<>();
 
+  /** The number of ambiguous requests in this hour, by caller, resource and type of request. */
+  private final Map<String, Integer> ambiguousRequests = new HashMap<>();
+
+  private long countingSince = System.nanoTime();
+
   static boolean covers(Caller caller, RequiredPermission access, Request<?> request) {
     boolean isDryRun = request instanceof ControllerRequest it && it.validateOnly();
-    boolean isForcedAbort = request instanceof WriteMarkerRequest && !caller.principal().isEmpty();
-    return isForcedAbort || CHANGES.contains(access.operation()) && !isDryRun;
+    boolean isForcedAbort =
+        (request instanceof WriteMarkerRequest || request instanceof GroupRequest.WriteMarker)
+            && !caller.principal().isEmpty();
+    return isForcedAbort
+        || isAmbiguous(caller, request)
+        || (CHANGES.contains(access.operation()) && !isDryRun);
   }
 
   /**
-   * A request that timed out or lost its leader may have had its effect, so it gets a line, too.
+   * Operators reset offsets, remove members and fence producers with the same requests that
+   * ordinary clients send in their daily work. These requests are logged, but only a few times an
+   * hour.
    */
-  void answered(Caller caller, RequiredPermission access, Request<?> request, ErrorCode error) {
-    if (error == ErrorCode.NONE
-        || error == ErrorCode.REQUEST_TIMED_OUT
-        || error == ErrorCode.NOT_CONTROLLER
-        || error == ErrorCode.NOT_LEADER_OR_FOLLOWER) {
-      String line =
-          "%s: %s: %s: %s"
-              .formatted(
-                  nameOf(caller),
-                  access,
-                  error == ErrorCode.NONE ? "done" : "result unknown (" + error + ")",
-                  textOf(request));
-      if (!(request instanceof ControllerRequest.RunBackupTask) || isNew(line)) {
-        LOG.info(line);
-      }
+  private static boolean isAmbiguous(Caller caller, Request<?> request) {
+    if (request instanceof GroupRequest.CommitOffsets commit) {
+      return commit.memberId().isEmpty() && !commit.beginsTopic();
     }
+    return request instanceof GroupRequest.RemoveMember
+        || (caller.kind() == Caller.Kind.CLIENT
+            && request instanceof CoordinatorRequest it
+            && it.body() instanceof TransactionRequest.InitProducer);
+  }
+
+  /** Logs commands before they run, because only their sender decodes their individual results. */
+  static void requested(
+      Caller caller, RequiredPermission access, List<MachineAdminCommand> commands) {
+    commands.stream()
+        .filter(MachineAdminCommand::isAudited)
+        .forEach(it -> LOG.info("{}: {}: requested: {}", nameOf(caller), access, it));
+  }
+
+  void answered(Caller caller, RequiredPermission access, Request<?> request, ErrorCode error) {
+    if (!POSSIBLY_DONE.contains(error) || !LOG.isInfoEnabled()) {
+      return;
+    }
+    String subject = nameOf(caller) + ": " + access;
+    // Failures are counted separately, so that retries cannot use up the lines for the success.
+    int count =
+        isAmbiguous(caller, request) && !ReservedResources.isOutbox(access.name())
+            ? count(subject + request.getClass().getSimpleName() + error)
+            : 0;
+    if (count > MAX_AMBIGUOUS_LINES) {
+      return;
+    }
+    String line =
+        "%s: %s: %s%s"
+            .formatted(
+                subject,
+                error == ErrorCode.NONE ? "done" : "result unknown (" + error + ")",
+                textOf(request),
+                count == MAX_AMBIGUOUS_LINES
+                    ? " (repetitions are not logged for up to an hour)"
+                    : "");
+    if (!(request instanceof ControllerRequest.RunBackupTask) || isNew(line)) {
+      LOG.info(line);
+    }
+  }
+
+  private synchronized int count(String key) {
+    long now = System.nanoTime();
+    if (now - countingSince >= HOUR_NANOS || ambiguousRequests.size() == MAX_COUNTERS) {
+      ambiguousRequests.clear();
+      countingSince = now;
+    }
+    return ambiguousRequests.merge(key, 1, Integer::sum);
   }
 
   private synchronized boolean isNew(String line) {

@@ -18,6 +18,7 @@ import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -83,7 +84,28 @@ public final class RequestGate {
     if (request instanceof CoordinatorRequest && refusesIncomplete(request, answer)) {
       return;
     }
-    RequiredPermission access = request.access(topics.apply(request.partition()));
+    String topic = topics.apply(request.partition());
+    RequiredPermission access = request.access(topic);
+    if (request instanceof SessionRequest batch) {
+      List<MachineAdminCommand> commands = MachineAdminCommand.allIn(batch, topic);
+      if (!commands.isEmpty()) {
+        RequiredPermission needed =
+            caller.kind() == Caller.Kind.CLIENT
+                    && commands.stream().anyMatch(MachineAdminCommand::isForNodesOnly)
+                ? RequiredPermission.CLUSTER_ACTION
+                : access;
+        pass(
+            caller,
+            needed,
+            request,
+            answer,
+            counted -> {
+              AuditLog.requested(caller, needed, commands);
+              next.accept(counted);
+            });
+        return;
+      }
+    }
     if (request instanceof ProduceRequest produce
         && produce.transaction() != null
         && !allows(caller, produce.transaction().access())) {
@@ -130,6 +152,10 @@ public final class RequestGate {
       pass(caller, access, request, answer, next);
       return;
     }
+    if (ReservedResources.consumesAsOutbox(request)) {
+      reject(request, refusal(caller, access, request), answer);
+      return;
+    }
     // As in Kafka, a client needs access to the group and to its topics.
     RequiredPermission decisive =
         allows(caller, access)
@@ -146,10 +172,14 @@ public final class RequestGate {
           request.refused(
               ErrorCode.INVALID_REQUEST,
               "%s has a null in '%s'; give it a value".formatted(nameOf(request), missing));
-      countOf(nameOf(request)).add(0, refusal, System.nanoTime());
-      answer.accept(refusal);
+      reject(request, refusal, answer);
     }
     return missing != null;
+  }
+
+  private <A extends Response> void reject(Request<A> request, A refusal, Consumer<A> answer) {
+    countOf(nameOf(request)).add(0, refusal, System.nanoTime());
+    answer.accept(refusal);
   }
 
   private Stream<RequiredPermission> topicsOf(GroupRequest request) {
@@ -200,7 +230,10 @@ public final class RequestGate {
 
   /** For answers from the metadata, which pass no request on. */
   public boolean allows(Caller caller, RequiredPermission access) {
-    return authorizer.allows(caller, access);
+    RequiredPermission additional =
+        caller.kind() == Caller.Kind.CLIENT ? ReservedResources.additionalPermission(access) : null;
+    return authorizer.allows(caller, access)
+        && (additional == null || authorizer.allows(caller, additional));
   }
 
   private <A extends Response> void pass(
@@ -244,9 +277,8 @@ public final class RequestGate {
             + caller.user()
             + "' is not authorized for: "
             + access
-            + (access.equals(RequiredPermission.CLUSTER_ACTION)
-                ? "; only nodes may send this"
-                : "; add an ACL"));
+            + "; "
+            + ReservedResources.adviceFor(access));
   }
 
   private Count countOf(String name) {

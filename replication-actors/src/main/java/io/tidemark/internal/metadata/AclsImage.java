@@ -5,6 +5,7 @@ import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.Acl.Permission;
 import io.tidemark.common.Acl.Resource;
 import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.security.ReservedResources;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -116,7 +117,7 @@ public final class AclsImage {
             if (acl.permission() == Permission.DENY) {
               return false;
             }
-            allowed = true;
+            allowed |= ReservedResources.isGrantableBy(acl, access);
           }
         }
       }

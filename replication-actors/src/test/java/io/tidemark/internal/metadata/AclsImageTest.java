@@ -17,6 +17,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.config.AclChanges;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterAcls;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -35,6 +36,17 @@ class AclsImageTest {
 
   private boolean may(RequiredPermission access) {
     return changes.image().acls().allow(ALICE, HOST, access);
+  }
+
+  @Test
+  void a_rule_for_all_topics_does_not_allow_commands_to_locks_or_jobs() {
+    AclsImage wildcard = AclsImage.NONE.plus(Acl.allow(ALICE, ALL, TOPIC, "*"));
+    for (String topic : List.of(TopicName.LOCKS, TopicName.JOBS)) {
+      RequiredPermission write = RequiredPermission.topic(Acl.Operation.WRITE, topic);
+      assertFalse(wildcard.allow(ALICE, "10.0.0.1", write));
+      assertTrue(
+          wildcard.plus(Acl.allow(ALICE, ALL, TOPIC, topic)).allow(ALICE, "10.0.0.1", write));
+    }
   }
 
   @Test

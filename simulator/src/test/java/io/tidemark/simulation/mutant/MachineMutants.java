@@ -6,6 +6,7 @@ import io.tidemark.common.Header;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.log.compaction.KeepFromHeader;
 import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
@@ -497,7 +498,7 @@ public final class MachineMutants {
           if (it != null && keys.test(it.key())) {
             command(
                 new MachineCall(
-                        MachineCall.Operation.DISCARD_TIMER,
+                        MachineOperation.DISCARD_TIMER,
                         it.id(),
                         it.key(),
                         CommandRecordingMachine.payload(""))

@@ -13,6 +13,7 @@ import io.tidemark.internal.quorum.ClusterIdentityCheck;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailure;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.version.FeatureLevel;
 import io.tidemark.internal.wire.ActorSystemIdentity;
 import java.io.IOException;
@@ -25,7 +26,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
@@ -38,7 +38,7 @@ import scala.concurrent.ExecutionContextExecutor;
  * longer relies on its contents, and it fails a node whose broker ID is already in use.
  */
 public final class NodeDirectory implements QuorumMemberDirectory {
-  private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
+  private static final Logger LOG = EscapingLogger.of(NodeDirectory.class);
   private static final String DUPLICATE = "duplicate-id";
 
   /** A replacement may start while the old node stops. This covers a controlled shutdown. */

@@ -61,6 +61,17 @@ class NodeLoggerTest {
   }
 
   @Test
+  void akka_s_own_lines_are_escaped() {
+    log.warning("a\nb");
+    log.error(new IllegalStateException("c\nd"), "e\nf");
+
+    awaitLines("a\\u000ab", "e\\u000af");
+    assertEquals(
+        "java.lang.IllegalStateException: c\\u000ad",
+        lines.list.get(1).getThrowableProxy().getMessage());
+  }
+
+  @Test
   void akka_s_warning_of_a_wrong_address_is_not_repeated() {
     log.warning("Dropping Handshake Request from [a]");
     log.warning("Dropping Handshake Request from [b]");

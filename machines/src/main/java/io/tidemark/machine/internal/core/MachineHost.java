@@ -1,6 +1,8 @@
 package io.tidemark.machine.internal.core;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.MachineOperation;
+import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.encoding.NewerFormatException;
@@ -44,7 +46,7 @@ import java.util.function.Consumer;
 public final class MachineHost<S> implements ReplicatedState {
 
   /** The type of scheduled jobs. Their nodes ask it before each run. */
-  public static final String JOBS = "tidemark.jobs";
+  public static final String JOBS = TopicName.JOBS.substring(TopicName.MACHINES.length());
 
   public final MachineHostComponents<S> parts;
   private final MachineLogic<S> logic;
@@ -163,11 +165,11 @@ public final class MachineHost<S> implements ReplicatedState {
   public ByteBuffer command(ByteBuffer bytes) {
     try {
       MachineCall call = decode(bytes);
-      if (call.operation() == MachineCall.Operation.OUTBOX) {
+      if (call.operation() == MachineOperation.OUTBOX) {
         return holds.run(call);
-      } else if (call.operation() == MachineCall.Operation.DISCARD_MESSAGES) {
+      } else if (call.operation() == MachineOperation.DISCARD_MESSAGES) {
         return steps.sender.discard(call.key());
-      } else if (call.operation() != MachineCall.Operation.HANDLE) {
+      } else if (call.operation() != MachineOperation.HANDLE) {
         return steps.due.change(call);
       }
       ByteBuffer key = IdempotencyKeyRecord.nameOf(call);
@@ -216,11 +218,11 @@ public final class MachineHost<S> implements ReplicatedState {
     ByteBuffer reply;
     try {
       MachineCall call = decode(bytes);
-      boolean inspects = call.operation() == MachineCall.Operation.INSPECT && steps != null;
-      if (call.operation() == MachineCall.Operation.LIST) {
+      boolean inspects = call.operation() == MachineOperation.INSPECT && steps != null;
+      if (call.operation() == MachineOperation.LIST) {
         answer.accept(parts.lists.page(call));
         return;
-      } else if (call.operation() != MachineCall.Operation.HANDLE && !inspects) {
+      } else if (call.operation() != MachineOperation.HANDLE && !inspects) {
         answer.accept(steps == null ? null : steps.due.list(call));
         return;
       }

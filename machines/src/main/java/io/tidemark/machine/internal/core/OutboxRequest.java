@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core;
 
+import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import io.tidemark.machine.internal.core.model.MachineCall;
@@ -30,8 +31,7 @@ public record OutboxRequest(Action action, String outbox, long offset, int epoch
 
   public MachineCall call() {
     ByteBuffer rest = new FieldWriter().number(offset).number(epoch).text(event).toBuffer();
-    return new MachineCall(
-        MachineCall.Operation.OUTBOX, outbox, "", new Payload(action.name(), rest));
+    return new MachineCall(MachineOperation.OUTBOX, outbox, "", new Payload(action.name(), rest));
   }
 
   static OutboxRequest of(MachineCall call) {

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.internal.core.model.MachineCall;
-import io.tidemark.machine.internal.core.model.MachineCall.Operation;
 import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.MachineView;
 import io.tidemark.machine.internal.core.model.MachineView.Work;
@@ -126,7 +126,7 @@ class MachineInspectorTest {
     assertThat(parked.progress().trace()).contains("Caused by: java.lang.ArithmeticException");
     assertEquals("it waits behind a parked message", workOf("b").get(1).progress().reason());
 
-    leader.call(new MachineCall(Operation.DISCARD_TIMER, "b", parked.key(), Payload.NONE));
+    leader.call(new MachineCall(MachineOperation.DISCARD_TIMER, "b", parked.key(), Payload.NONE));
     assertEquals(List.of(), workOf("b"));
     assertEquals("{\"n\":13} -> 13", workOf("a").get(0).value());
   }
@@ -138,7 +138,7 @@ class MachineInspectorTest {
     leader.command("a", new Later("bad", -1, 0));
 
     assertTrue(view("a", -1).hasMoreWork());
-    leader.call(new MachineCall(Operation.RETRY_TIMER, "a", "bad", Payload.NONE));
+    leader.call(new MachineCall(MachineOperation.RETRY_TIMER, "a", "bad", Payload.NONE));
     assertFalse(workOf("a").get(0).progress().trace().isEmpty());
   }
 

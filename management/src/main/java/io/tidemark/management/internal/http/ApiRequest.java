@@ -7,6 +7,7 @@ import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.security.ReservedResources;
 import java.util.Map;
 
 /** One request to the API: who asks, and with which parameters. */
@@ -19,7 +20,8 @@ record ApiRequest(Node node, Caller caller, Map<String, String> parameters) {
     if (!may(access)) {
       throw new HttpException(
           StatusCodes.FORBIDDEN,
-          "'%s' is not authorized for: %s; add an ACL".formatted(caller.user(), access));
+          "'%s' is not authorized for: %s; %s"
+              .formatted(caller.user(), access, ReservedResources.adviceFor(access)));
     }
   }
 

@@ -25,6 +25,7 @@ import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.security.RateLimitedLogger;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
 import io.tidemark.management.internal.status.ClusterView;
@@ -44,6 +45,7 @@ import org.slf4j.Logger;
  */
 public final class DashboardRoutes {
   private static final Logger AUDIT = EscapingLogger.of(NodeLoggerNames.AUDIT);
+  private static final RateLimitedLogger DENIALS = new RateLimitedLogger(AUDIT);
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String ROOT = "tidemark";
 
@@ -113,17 +115,33 @@ public final class DashboardRoutes {
         .exceptionally(DashboardRoutes::failure)
         .thenApply(
             response -> {
-              if (!method.equals("GET")
-                  && !BackupRoutes.isPolled(method, name)
-                  && response.status().isSuccess()) {
-                AUDIT.info(
-                    "{} at the dashboard: {} {}: done",
-                    caller.user(),
-                    method,
-                    request.getUri().query(HeaderParameters.queryOf(request)).toRelative());
+              if (!method.equals("GET")) {
+                audit(name, request, response.status());
               }
               return response;
             });
+  }
+
+  /** Every request that is not a GET passes through here, so a new route cannot miss its line. */
+  private void audit(String name, HttpRequest request, StatusCode status) {
+    String method = request.method().value();
+    String subject = caller.user() + " at the dashboard: " + method;
+    // After a timeout or a conflict, the change may still have been made, at least in part.
+    boolean isPossiblyDone =
+        status.isSuccess()
+            || status.equals(StatusCodes.CONFLICT)
+            || status.equals(StatusCodes.SERVICE_UNAVAILABLE);
+    if (status.equals(StatusCodes.FORBIDDEN)) {
+      DENIALS.warn(() -> subject + " " + name + ": denied");
+    } else if (isPossiblyDone && !BackupRoutes.isPolled(method, name)) {
+      AUDIT.info(
+          "{} {}: {}",
+          subject,
+          request.getUri().query(HeaderParameters.queryOf(request)).toRelative(),
+          status.isSuccess() ? "done" : "result unknown (" + status + ")");
+    } else {
+      AUDIT.debug("{} {}: {}", subject, request.getUri().path(), status);
+    }
   }
 
   private CompletionStage<?> read(String name, ApiRequest apiRequest) {

@@ -14,6 +14,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.security.ReservedResources;
 import io.tidemark.machine.internal.OutboxClient;
 import io.tidemark.machine.internal.RuntimeRequestSender;
 import io.tidemark.machine.internal.core.model.StoredValueFormatter;
@@ -49,6 +50,7 @@ final class EntityHistory {
 
   /** Lets an outbox or a projection pass the event at which it fails. */
   static CompletionStage<?> skip(ApiRequest request) {
+    request.require(ReservedResources.OPERATOR);
     if (request.has("topic") && request.text("topic").startsWith(TopicName.MACHINES)) {
       return skipOfMachine(request, request.text("topic"));
     }

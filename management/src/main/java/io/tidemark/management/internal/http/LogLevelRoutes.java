@@ -4,6 +4,7 @@ import akka.http.javadsl.model.StatusCodes;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.protocol.RequiredPermission;
 import java.util.List;
 import java.util.Map;
@@ -55,13 +56,27 @@ final class LogLevelRoutes {
     }
 
     /** Creates no loggers, because Logback never forgets one. */
-    static void set(ApiRequest apiRequest) {
+    static synchronized void set(ApiRequest apiRequest) {
       var logger = CONTEXT.exists(apiRequest.text("logger"));
       Level level = Level.toLevel(apiRequest.text("level"), null);
       if (logger == null) {
         throw apiRequest.wrong("logger", "an existing logger, such as io.tidemark or ROOT");
       } else if (level == null && logger.getName().equals("ROOT")) {
         throw apiRequest.wrong("level", "any other, because ROOT has no parent");
+      }
+      var audit = CONTEXT.getLogger(NodeLoggerNames.AUDIT);
+      if (level == null || level.isGreaterOrEqual(Level.WARN)) {
+        String name = logger.getName();
+        if (name.equals(NodeLoggerNames.AUDIT)) {
+          throw apiRequest.wrong(
+              "level",
+              "INFO, DEBUG or TRACE, because the audit log cannot be disabled at run time");
+        }
+        // The audit logger would otherwise inherit the new level and fall silent.
+        boolean isAncestor = name.equals("ROOT") || NodeLoggerNames.AUDIT.startsWith(name + ".");
+        if (isAncestor && audit.getLevel() == null && audit.isInfoEnabled()) {
+          audit.setLevel(Level.INFO);
+        }
       }
       logger.setLevel(level);
     }

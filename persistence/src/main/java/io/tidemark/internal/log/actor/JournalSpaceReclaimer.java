@@ -11,6 +11,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 
 /**
  * Deletes the journal events of a {@link PartitionLog} whose records have been removed by retention
@@ -97,8 +98,7 @@ final class JournalSpaceReclaimer {
                         BackgroundFailures.get(answering.getSystem())
                             .reportBriefly("Freeing the space of a log", failure.cause());
                         answering.setLoggerName(JournalSpaceReclaimer.class);
-                        answering
-                            .getLog()
+                        EscapingLogger.of(answering.getLog())
                             .warn(
                                 "Cannot delete events of [{}] up to {}, so their disk space stays in use; the next deletion tries again",
                                 persistenceId,

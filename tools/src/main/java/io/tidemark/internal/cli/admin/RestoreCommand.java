@@ -3,6 +3,7 @@ package io.tidemark.internal.cli.admin;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.cli.console.VersionProvider;
+import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
@@ -102,7 +103,7 @@ public final class RestoreCommand implements Callable<Integer> {
           !finish && parameters.values().stream().allMatch(String::isEmpty),
           "--cancel takes only --at");
       new BackupTaskClient(api).run("PUT", "cancel-restore", Map.of());
-      System.out.println("No restore runs any more");
+      EscapingPrinter.out().println("No restore runs any more");
       return 0;
     }
     if (finish) {
@@ -110,26 +111,29 @@ public final class RestoreCommand implements Callable<Integer> {
           parameters.values().stream().allMatch(String::isEmpty),
           "--finish comes after a restore, and takes only --at");
       new BackupTaskClient(api).ask("DELETE", "restore");
-      System.out.println(
-          "The restore is finished. Side effects, retention and compaction run again");
+      EscapingPrinter.out()
+          .println("The restore is finished. Side effects, retention and compaction run again");
       return 0;
     }
     require(topic.isEmpty() == as.isEmpty(), "--topic and --as need each other");
     require(!from.isEmpty() || !topic.isEmpty(), "--from is missing");
     Backup used = new BackupTaskClient(api).run("PUT", "restore", parameters).backups().get(0);
-    System.out.printf(
-        "Restored %s as it was at %s%n"
-            + "%s%n%s, and then run:%n"
-            + "  tidemark restore --at %s --finish%n",
-        topic.isEmpty() ? "the cluster" : "topic '%s' under the name '%s',".formatted(topic, as),
-        used.time(),
-        topic.isEmpty()
-            ? "Timers, external calls, jobs, outboxes, projections, leader elections, retention and compaction are paused."
-            : "Retention and compaction of this topic are paused.",
-        topic.isEmpty()
-            ? "Check the data, make sure that the original cluster is shut down"
-            : "Check the data",
-        api.at());
+    EscapingPrinter.out()
+        .printf(
+            "Restored %s as it was at %s%n"
+                + "%s%n%s, and then run:%n"
+                + "  tidemark restore --at %s --finish%n",
+            topic.isEmpty()
+                ? "the cluster"
+                : "topic '%s' under the name '%s',".formatted(topic, as),
+            used.time(),
+            topic.isEmpty()
+                ? "Timers, external calls, jobs, outboxes, projections, leader elections, retention and compaction are paused."
+                : "Retention and compaction of this topic are paused.",
+            topic.isEmpty()
+                ? "Check the data, make sure that the original cluster is shut down"
+                : "Check the data",
+            api.at());
     return 0;
   }
 
@@ -140,8 +144,9 @@ public final class RestoreCommand implements Callable<Integer> {
       answer = new BackupTaskClient(api).ask("PUT", "loss");
       answer.get("partitions").forEach(it -> accepted.add(it.asText()));
     } while (!answer.get("done").asBoolean());
-    System.out.println("Partitions that continue without their lost records: " + accepted.size());
-    accepted.forEach(it -> System.out.println("  " + it));
+    EscapingPrinter.out()
+        .println("Partitions that continue without their lost records: " + accepted.size());
+    accepted.forEach(it -> EscapingPrinter.out().println("  " + it));
   }
 
   /** A time without a zone could silently restore the wrong hour. */

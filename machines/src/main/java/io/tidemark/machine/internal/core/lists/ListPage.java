@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.lists;
 
+import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import io.tidemark.machine.internal.core.model.MachineCall;
@@ -15,7 +16,7 @@ public record ListPage(List<String> ids, boolean hasMore) {
   public record Request(String list, String prefix, String after, int limit) {
     public MachineCall call() {
       ByteBuffer rest = new FieldWriter().text(prefix).text(after).number(limit).toBuffer();
-      return new MachineCall(MachineCall.Operation.LIST, list, "", new Payload("", rest));
+      return new MachineCall(MachineOperation.LIST, list, "", new Payload("", rest));
     }
 
     static Request of(MachineCall call) {

@@ -1,37 +1,21 @@
 package io.tidemark.machine.internal.core.model;
 
-import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import java.nio.ByteBuffer;
-import java.util.List;
 
 /**
  * A command or a query for one machine, as a client sends it.
  *
  * @param key the idempotency key, or the key of the timer that the operation names; empty for none
  */
-public record MachineCall(Operation operation, String id, String key, Payload message) {
-  private static final int VERSION = 1;
-  private static final int MAX_LENGTH = 1_000;
-  private static final List<Operation> OPERATIONS = List.of(Operation.values());
+public record MachineCall(MachineOperation operation, String id, String key, Payload message) {
 
-  /** Calls carry the position of the constant, so add new ones at the end. */
-  public enum Operation {
-    /** Runs the application's handler. The runtime answers all others itself. */
-    HANDLE,
-    LIST_PARKED,
-    RETRY_TIMER,
-    DISCARD_TIMER,
-    LIST,
-    OUTBOX,
-    INSPECT,
-    /** Its key is the receiving type. */
-    DISCARD_MESSAGES
-  }
+  private static final int MAX_LENGTH = 1_000;
 
   public MachineCall(String id, String idempotencyKey, Payload message) {
-    this(Operation.HANDLE, id, idempotencyKey, message);
+    this(MachineOperation.HANDLE, id, idempotencyKey, message);
   }
 
   /**
@@ -71,12 +55,7 @@ public record MachineCall(Operation operation, String id, String key, Payload me
   public ByteBuffer encode() {
     // Four numbers precede the message, and each usually takes one byte.
     int bytes = 4 + id.length() + key.length() + message.usualBytes();
-    return message.end(
-        new FieldWriter(bytes)
-            .number(VERSION)
-            .number(OPERATIONS.indexOf(operation))
-            .text(id)
-            .text(key));
+    return message.end(operation.writeTo(new FieldWriter(bytes)).text(id).text(key));
   }
 
   /**
@@ -84,11 +63,7 @@ public record MachineCall(Operation operation, String id, String key, Payload me
    */
   public static MachineCall decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
-    NewerFormatException.check("call to a machine", (int) in.number(), VERSION);
-    long operation = in.number();
-    if (operation < 0 || operation >= OPERATIONS.size()) {
-      throw NewerFormatException.ofKind("call to a machine", operation);
-    }
+    MachineOperation operation = MachineOperation.readFrom(in);
     String id = checked("machine ID", in.text());
     String key = in.text();
     Payload message = Payload.read(in);
@@ -96,9 +71,6 @@ public record MachineCall(Operation operation, String id, String key, Payload me
       throw new IllegalArgumentException("a client cannot send the result of a message or a call");
     }
     return new MachineCall(
-        OPERATIONS.get((int) operation),
-        id,
-        key.isEmpty() ? key : checked("idempotency key", key),
-        message);
+        operation, id, key.isEmpty() ? key : checked("idempotency key", key), message);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.model;
 
+import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import java.nio.ByteBuffer;
@@ -89,7 +90,7 @@ public record MachineView(
    */
   public static MachineCall request(String id, long from) {
     Payload position = new Payload("", new FieldWriter().number(from).toBuffer());
-    return new MachineCall(MachineCall.Operation.INSPECT, id, "", position);
+    return new MachineCall(MachineOperation.INSPECT, id, "", position);
   }
 
   public Payload encode() {

@@ -2,12 +2,12 @@ package io.tidemark.machine.internal.core.timers;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.machine.internal.core.model.ExternalCallRecords;
 import io.tidemark.machine.internal.core.model.MachineCall;
-import io.tidemark.machine.internal.core.model.MachineCall.Operation;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.machine.internal.core.model.MachineReply;
@@ -295,8 +295,8 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
 
   /** Retries or discards a parked timer. The reply says whether there was one. */
   public ByteBuffer change(MachineCall call) {
-    boolean discards = call.operation() == Operation.DISCARD_TIMER;
-    require(discards || call.operation() == Operation.RETRY_TIMER, call);
+    boolean discards = call.operation() == MachineOperation.DISCARD_TIMER;
+    require(discards || call.operation() == MachineOperation.RETRY_TIMER, call);
     String name = ParkedWorkEntry.timerKey(call.key());
     ByteBuffer key = TimerRecord.keyOf(call.id(), name);
     TimerIndexEntry due = uncommitted.containsKey(key) ? null : timers.find(key);
@@ -323,7 +323,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
   }
 
   public ByteBuffer list(MachineCall call) {
-    require(call.operation() == Operation.LIST_PARKED, call);
+    require(call.operation() == MachineOperation.LIST_PARKED, call);
     return MachineReply.of(parked.encode());
   }
 

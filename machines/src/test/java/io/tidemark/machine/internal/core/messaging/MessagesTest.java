@@ -10,6 +10,7 @@ import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.Effect;
@@ -253,8 +254,7 @@ class MessagesTest {
     send("x", "y", "p", "q");
     leaders.pass(100);
     String key = b.status().oldestParked().key();
-    MachineCall discard =
-        new MachineCall(MachineCall.Operation.DISCARD_TIMER, "y", key, Payload.NONE);
+    MachineCall discard = new MachineCall(MachineOperation.DISCARD_TIMER, "y", key, Payload.NONE);
 
     assertEquals("true", b.call(discard).value().type());
     assertEquals("false", b.call(discard).value().type());
@@ -308,7 +308,7 @@ class MessagesTest {
   }
 
   private MachineReply discardTo(String type) {
-    return a.call(new MachineCall(MachineCall.Operation.DISCARD_MESSAGES, "*", type, Payload.NONE));
+    return a.call(new MachineCall(MachineOperation.DISCARD_MESSAGES, "*", type, Payload.NONE));
   }
 
   @Test

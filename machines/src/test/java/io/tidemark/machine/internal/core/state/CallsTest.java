@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.Effect;
@@ -350,7 +351,7 @@ class CallsTest {
   }
 
   private boolean discard(String key) {
-    var call = new MachineCall(MachineCall.Operation.DISCARD_TIMER, "a", key, Payload.NONE);
+    var call = new MachineCall(MachineOperation.DISCARD_TIMER, "a", key, Payload.NONE);
     return Boolean.parseBoolean(orders.call(call).value().type());
   }
 

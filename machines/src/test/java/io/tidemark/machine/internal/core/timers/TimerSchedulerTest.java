@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;
@@ -201,7 +202,7 @@ class TimerSchedulerTest {
     leader.tick(10);
     start(1, 0);
 
-    var retry = new MachineCall(MachineCall.Operation.RETRY_TIMER, "m0", "t", Payload.NONE);
+    var retry = new MachineCall(MachineOperation.RETRY_TIMER, "m0", "t", Payload.NONE);
 
     assertEquals("true", MachineReply.decode(leader.due.change(retry)).value().type());
   }

@@ -1,0 +1,114 @@
+package io.tidemark.management;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.tidemark.recipes.Locks;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.slf4j.LoggerFactory;
+
+class DashboardAuditTest {
+  @RegisterExtension private static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
+
+  private final Logger audit = (Logger) LoggerFactory.getLogger("io.tidemark.audit");
+  private final Logger parent = (Logger) LoggerFactory.getLogger("io.tidemark");
+  private final Level parentLevel = parent.getLevel();
+  private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
+  private DashboardClient ada;
+
+  @BeforeEach
+  void listen() {
+    ada =
+        DashboardClient.of(
+            TIDEMARK.node(1), new TidemarkDashboard(TIDEMARK.node(1)).routes("ada", false));
+    lines.start();
+    audit.setLevel(Level.DEBUG);
+    audit.addAppender(lines);
+  }
+
+  @AfterEach
+  void restoreLoggers() {
+    audit.detachAppender(lines);
+    audit.setLevel(null);
+    parent.setLevel(parentLevel);
+  }
+
+  @Test
+  void every_route_reaches_the_audit_log_unless_it_is_known_to_only_read() throws Exception {
+    Path source =
+        Path.of("src/main/java/io/tidemark/management/internal/http/DashboardRoutes.java");
+    List<String> reads =
+        List.of(
+            "status",
+            "topics",
+            "topic",
+            "rights",
+            "partitions",
+            "partition",
+            "groups",
+            "group",
+            "backups",
+            "records",
+            "entity",
+            "machine",
+            "parked",
+            "log-levels");
+    List<String> changes =
+        Pattern.compile("case \"([^\"]+)\"")
+            .matcher(Files.readString(source))
+            .results()
+            .map(it -> it.group(1))
+            .filter(it -> !reads.contains(it))
+            .toList();
+
+    assertThat(changes)
+        .as("A new GET route must change nothing, and be listed above")
+        .isNotEmpty()
+        .allMatch(it -> it.matches("(PUT|DELETE) .*"));
+    for (String route : changes) {
+      String[] methodAndName = route.split(" ", 2);
+      ada.send(methodAndName[0], methodAndName[1]);
+      assertThat(logged())
+          .containsPattern(
+              "User:ada at the dashboard: " + route.replace(" ", " /tidemark/api/") + "[?:]");
+    }
+  }
+
+  @Test
+  void the_audit_log_cannot_be_disabled_directly_or_through_its_parent() throws Exception {
+    audit.setLevel(null);
+    parent.setLevel(Level.INFO);
+
+    assertThat(ada.send("PUT", "log-levels?logger=io.tidemark&level=OFF").statusCode())
+        .isEqualTo(200);
+    for (String level : List.of("OFF", "WARN", "INHERIT")) {
+      assertThat(ada.send("PUT", "log-levels?logger=io.tidemark.audit&level=" + level).statusCode())
+          .isEqualTo(400);
+    }
+
+    assertThat(audit.isInfoEnabled()).isTrue();
+    assertThat(logged()).contains("logger=io.tidemark&level=OFF: done");
+  }
+
+  @Test
+  void the_broker_recognizes_the_forced_release_of_a_lock() {
+    Locks.get(TIDEMARK.node(1)).forceRelease("import").toCompletableFuture().join();
+
+    assertThat(logged()).contains("requested: forced release of lock 'import'");
+  }
+
+  private String logged() {
+    return List.copyOf(lines.list).toString();
+  }
+}

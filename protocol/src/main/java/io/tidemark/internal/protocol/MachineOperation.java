@@ -1,0 +1,42 @@
+package io.tidemark.internal.protocol;
+
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.util.List;
+
+/**
+ * The kind of a request to a state machine type. It is part of the protocol because a broker must
+ * tell the application's commands from administrative ones, in order to authorize and audit them.
+ *
+ * <p>An encoded request has the operation, three strings (the ID, the key and the payload's type)
+ * and the payload. It carries the position of the constant, so add new constants at the end.
+ */
+public enum MachineOperation {
+  /** Runs the application's handler. The runtime answers all other operations itself. */
+  HANDLE,
+  LIST_PARKED,
+  RETRY_TIMER,
+  DISCARD_TIMER,
+  LIST,
+  OUTBOX,
+  INSPECT,
+  /** Its key is the receiving type. */
+  DISCARD_MESSAGES;
+
+  private static final int VERSION = 1;
+  private static final List<MachineOperation> ALL = List.of(values());
+
+  public FieldWriter writeTo(FieldWriter out) {
+    return out.number(VERSION).number(ALL.indexOf(this));
+  }
+
+  public static MachineOperation readFrom(FieldReader in) {
+    NewerFormatException.check("call to a machine", (int) in.number(), VERSION);
+    long position = in.number();
+    if (position < 0 || position >= ALL.size()) {
+      throw NewerFormatException.ofKind("call to a machine", position);
+    }
+    return ALL.get((int) position);
+  }
+}

@@ -1,0 +1,100 @@
+package io.tidemark.internal.security;
+
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.MachineOperation;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A command that administers state machines, for example by discarding parked work or by taking a
+ * lock from its holder. Such commands travel in the same batches as the application's commands, so
+ * {@link RequestGate} has to look into each batch to authorize and audit them.
+ *
+ * @param action the type of the command's payload
+ */
+record MachineAdminCommand(MachineOperation operation, String id, String key, String action) {
+  private static final short ORDINARY_PREFIX =
+      MachineOperation.HANDLE.writeTo(new FieldWriter()).toBuffer().getShort();
+
+  /** Finds the administrative commands in a batch. */
+  static List<MachineAdminCommand> allIn(SessionRequest request, String topic) {
+    boolean isLock = TopicName.LOCKS.equals(topic);
+    if (request.kind() != SessionRequest.Kind.COMMANDS
+        || !TopicName.isOfMachines(topic)
+        || (!isLock && areAllOrdinary(request.calls()))) {
+      return List.of();
+    }
+    List<MachineAdminCommand> found = new ArrayList<>();
+    for (ByteBuffer bytes : split(request.calls())) {
+      MachineAdminCommand command = read(bytes);
+      if (command != null
+          && (command.operation != MachineOperation.HANDLE
+              || (isLock && command.action.contains("Revoke")))) {
+        found.add(command);
+      }
+    }
+    return found;
+  }
+
+  /** Decides the usual case without allocating, because every command passes through here. */
+  private static boolean areAllOrdinary(ByteBuffer batch) {
+    for (int at = batch.position(); at < batch.limit(); at += Integer.BYTES + batch.getInt(at)) {
+      int left = batch.limit() - at - Integer.BYTES;
+      if (left < Short.BYTES
+          || batch.getInt(at) < Short.BYTES
+          || batch.getInt(at) > left
+          || batch.getShort(at + Integer.BYTES) != ORDINARY_PREFIX) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static List<ByteBuffer> split(ByteBuffer batch) {
+    try {
+      return LengthPrefixedList.split(batch);
+    } catch (IllegalArgumentException malformed) {
+      // The leader splits the batch in the same way, so it runs none of the commands.
+      return List.of();
+    }
+  }
+
+  /** Returns null for a malformed command, which the leader rejects while it runs the others. */
+  private static MachineAdminCommand read(ByteBuffer bytes) {
+    try {
+      FieldReader in = new FieldReader(bytes);
+      return new MachineAdminCommand(
+          MachineOperation.readFrom(in), in.text(), in.text(), in.text());
+    } catch (RuntimeException malformed) {
+      return null;
+    }
+  }
+
+  /** An outbox's commands decide which events compaction keeps, and outboxes run only on nodes. */
+  boolean isForNodesOnly() {
+    return operation == MachineOperation.OUTBOX;
+  }
+
+  /** The switch has no default, so a new operation does not compile without this decision. */
+  boolean isAudited() {
+    return switch (operation) {
+      case HANDLE, RETRY_TIMER, DISCARD_TIMER, DISCARD_MESSAGES -> true;
+      case OUTBOX -> action.equals("SKIP");
+      case LIST_PARKED, LIST, INSPECT -> false;
+    };
+  }
+
+  @Override
+  public String toString() {
+    return switch (operation) {
+      case HANDLE -> "forced release of lock '%.1000s'".formatted(id);
+      case OUTBOX -> "%.20s for outbox '%.1000s'".formatted(action, id);
+      default -> "%s '%.1000s' of state machine '%.1000s'".formatted(operation, key, id);
+    };
+  }
+}

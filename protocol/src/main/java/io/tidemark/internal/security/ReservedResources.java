@@ -1,0 +1,89 @@
+package io.tidemark.internal.security;
+
+import io.tidemark.common.Acl;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
+
+/**
+ * Protects the groups, transactional IDs and topics that Tidemark itself depends on.
+ *
+ * <p>ACLs with wildcards are written for the application's resources, but they also match
+ * Tidemark's. For example, READ on all groups would let a client move an outbox's offsets, so that
+ * events are never published. {@link RequestGate} therefore asks for a second permission.
+ *
+ * <p>Invariant: these rules only ever add a condition to what the ACLs require.
+ */
+public final class ReservedResources {
+  /** Whoever has this permission can change the ACLs, and so could obtain any other. */
+  public static final RequiredPermission OPERATOR = RequiredPermission.cluster(Operation.ALTER);
+
+  private ReservedResources() {}
+
+  /** Returns what a client needs in addition to the given permission, or null for nothing. */
+  static RequiredPermission additionalPermission(RequiredPermission access) {
+    Operation operation = access.operation();
+    if (operation == Operation.DESCRIBE || operation == Operation.DESCRIBE_CONFIGS) {
+      return null;
+    }
+    return switch (access.resource()) {
+      case GROUP -> isOutbox(access.name()) ? OPERATOR : null;
+      // Any use of the ID would fence the outbox's producer or end its transaction.
+      case TRANSACTIONAL_ID -> isOutbox(access.name()) ? RequiredPermission.CLUSTER_ACTION : null;
+      case TOPIC -> changesInternalTopic(operation, access.name()) ? OPERATOR : null;
+      case CLUSTER -> null;
+    };
+  }
+
+  private static boolean changesInternalTopic(Operation operation, String topic) {
+    boolean isCommand = operation == Operation.WRITE && TopicName.isOfMachines(topic);
+    return operation != Operation.READ && !isCommand && TopicName.isInternal(topic);
+  }
+
+  /**
+   * Returns whether the request acts as a consumer in an outbox's group. Not even an operator may
+   * do that, because the consumer would take partitions away from the outbox.
+   */
+  static boolean consumesAsOutbox(GroupRequest request) {
+    boolean isReset =
+        request instanceof GroupRequest.CommitOffsets commit
+            && commit.memberId().isEmpty()
+            && !commit.beginsTopic();
+    return request.access().operation() == Operation.READ
+        && isOutbox(request.groupId())
+        && !isReset;
+  }
+
+  /**
+   * Returns whether a matching rule is specific enough to grant the permission. Clients may use
+   * locks and scheduled jobs, but a rule for all topics must not let every producer change them.
+   */
+  public static boolean isGrantableBy(Acl acl, RequiredPermission access) {
+    return !changesLocksOrJobs(access) || acl.name().startsWith(TopicName.MACHINES);
+  }
+
+  private static boolean changesLocksOrJobs(RequiredPermission access) {
+    return access.resource() == Acl.Resource.TOPIC
+        && access.operation() == Operation.WRITE
+        && (TopicName.LOCKS.equals(access.name()) || TopicName.JOBS.equals(access.name()));
+  }
+
+  /** Tells a caller who was denied the permission what to do. */
+  public static String adviceFor(RequiredPermission access) {
+    RequiredPermission additional = additionalPermission(access);
+    if (access.operation() == Operation.CLUSTER_ACTION) {
+      return "only nodes may send this";
+    } else if (additional == null) {
+      return changesLocksOrJobs(access) ? "add an ACL that names this topic" : "add an ACL";
+    }
+    return additional.equals(OPERATOR)
+        ? "the name is reserved for Tidemark. Clients cannot use it as their own, and administering it also needs ALTER on the cluster"
+        : "the name is reserved for Tidemark's outboxes, so choose another name";
+  }
+
+  static boolean isOutbox(String name) {
+    return name != null && name.startsWith(GroupRequestRules.OUTBOX_PREFIX);
+  }
+}

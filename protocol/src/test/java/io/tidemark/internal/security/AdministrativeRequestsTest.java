@@ -1,0 +1,268 @@
+package io.tidemark.internal.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.Acl.Resource;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.MachineOperation;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.replica.CoordinatorRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.stream.FieldWriter;
+import java.lang.reflect.Array;
+import java.lang.reflect.RecordComponent;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** The guest has wildcard rules for everything but the cluster. The operator has all rights. */
+class AdministrativeRequestsTest {
+  private static final Caller GUEST = new Caller(Caller.Kind.CLIENT, "guest", "10.0.0.1");
+  private static final Caller OPERATOR = new Caller(Caller.Kind.CLIENT, "operator", "10.0.0.2");
+  private static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
+  private static final String OUTBOX = "tidemark-outbox-billing";
+
+  private final Logger audit = (Logger) LoggerFactory.getLogger("io.tidemark.audit");
+  private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
+  private final RequestGate gate =
+      new RequestGate(
+          (caller, access) ->
+              caller.kind() != Caller.Kind.CLIENT
+                  || (access.operation() != Operation.CLUSTER_ACTION
+                      && (caller.equals(OPERATOR) || access.resource() != Resource.CLUSTER)),
+          partition -> TopicName.MACHINES + "order");
+
+  @BeforeEach
+  void listen() {
+    lines.start();
+    audit.setLevel(Level.INFO);
+    audit.addAppender(lines);
+  }
+
+  @AfterEach
+  void stopListening() {
+    audit.detachAppender(lines);
+    audit.setLevel(null);
+  }
+
+  @Test
+  void every_request_of_a_client_is_audited_unless_it_is_known_not_to_administer() {
+    Stream<String> unaudited =
+        Stream.of(
+                ControllerRequest.class,
+                GroupRequest.class,
+                ReplicaRequest.class,
+                TransactionRequest.class)
+            .flatMap(AdministrativeRequestsTest::recordsOf)
+            // It only wraps the transaction requests.
+            .filter(type -> type != CoordinatorRequest.class)
+            .filter(type -> isUnaudited((Request<?>) sample(type)))
+            .map(Class::getSimpleName);
+
+    assertThat(unaudited)
+        .as("Audit a new request in AuditLog.covers, or list it here if it administers nothing")
+        .containsExactlyInAnyOrder(
+            // These only read.
+            "DescribeTopicConfigs",
+            "DescribeQuorum",
+            "ListAcls",
+            "DescribeBackups",
+            "DescribeProducers",
+            "FetchOffsets",
+            "ListGroups",
+            "DescribeGroup",
+            "DescribeTransaction",
+            "OffsetsForLeaderEpochRequest",
+            "ListOffsetsRequest",
+            "ReadStreamRequest",
+            "DescribeProducersRequest",
+            // These are the daily work of producers and group members.
+            "InitProducerId",
+            "ProduceRequest",
+            "EndTransaction",
+            "Heartbeat",
+            "Leave",
+            "CommitInTransaction",
+            "JoinGroup",
+            "SyncGroup",
+            "ClassicHeartbeat",
+            "ReserveMemberId",
+            "ConsumerHeartbeat",
+            "PatternMatched",
+            // These are audited depending on their content, as the tests below show.
+            "CommitOffsets",
+            "SessionRequest");
+  }
+
+  @Test
+  void a_discard_is_audited_even_behind_ordinary_and_malformed_commands() {
+    assertThat(
+            passes(
+                GUEST,
+                command(MachineOperation.HANDLE),
+                ByteBuffer.allocate(1),
+                command(MachineOperation.DISCARD_TIMER)))
+        .isTrue();
+
+    assertThat(lines.list)
+        .singleElement()
+        .asString()
+        .contains("User:guest", "DISCARD_TIMER 'key' of state machine 'id'");
+  }
+
+  @Test
+  void only_nodes_send_the_commands_of_an_outbox() {
+    assertThat(passes(OPERATOR, command(MachineOperation.HANDLE), command(MachineOperation.OUTBOX)))
+        .isFalse();
+    assertThat(passes(Caller.APPLICATION, command(MachineOperation.OUTBOX))).isTrue();
+  }
+
+  @Test
+  void offset_resets_are_audited_with_a_limit_that_does_not_apply_to_outboxes() {
+    for (int i = 0; i < 12; i++) {
+      passes(GUEST, reset("billing"));
+      passes(OPERATOR, reset(OUTBOX));
+    }
+
+    assertThat(lines.list).filteredOn(it -> it.toString().contains("guest")).hasSize(10);
+    assertThat(lines.list).filteredOn(it -> it.toString().contains("operator")).hasSize(12);
+  }
+
+  @Test
+  void only_an_operator_changes_the_group_of_an_outbox_and_no_client_joins_it() {
+    List<GroupRequest> requests =
+        recordsOf(GroupRequest.class).map(it -> (GroupRequest) sample(it)).toList();
+
+    assertThat(passes(GUEST, reset(OUTBOX))).isFalse();
+    assertThat(passedBy(GUEST, requests))
+        .containsOnly("FetchOffsets", "DescribeGroup", "DescribeProducers");
+    assertThat(passedBy(OPERATOR, requests))
+        .containsOnly(
+            "FetchOffsets",
+            "DescribeGroup",
+            "DescribeProducers",
+            "ListGroups",
+            "DeleteGroup",
+            "DeleteOffsets");
+  }
+
+  @Test
+  void internal_topics_and_transactional_ids_are_reserved() {
+    assertThat(gate.allows(OPERATOR, RequiredPermission.transactionalId(Operation.WRITE, OUTBOX)))
+        .isFalse();
+    for (String topic :
+        List.of(TopicName.GROUPS, TopicName.TRANSACTIONS, TopicName.LOCKS, "__journal.second")) {
+      assertThat(gate.allows(GUEST, RequiredPermission.topic(Operation.READ, topic))).isTrue();
+      for (Operation change : List.of(Operation.DELETE, Operation.ALTER, Operation.ALTER_CONFIGS)) {
+        assertThat(gate.allows(GUEST, RequiredPermission.topic(change, topic))).isFalse();
+        assertThat(gate.allows(OPERATOR, RequiredPermission.topic(change, topic))).isTrue();
+      }
+    }
+  }
+
+  private Stream<String> passedBy(Caller caller, List<GroupRequest> requests) {
+    return requests.stream()
+        .filter(it -> passes(caller, it))
+        .map(it -> it.getClass().getSimpleName());
+  }
+
+  private static GroupRequest reset(String group) {
+    return GroupRequest.CommitOffsets.ofKafka(group, "", -1, List.of());
+  }
+
+  private boolean passes(Caller caller, GroupRequest request) {
+    List<ErrorCode> errors = new ArrayList<>();
+    gate.pass(
+        caller,
+        request,
+        it -> errors.add(it.error()),
+        answer -> answer.accept(request.refused(ErrorCode.REQUEST_TIMED_OUT, "")));
+    return errors.contains(ErrorCode.REQUEST_TIMED_OUT);
+  }
+
+  private boolean passes(Caller caller, ByteBuffer... commands) {
+    List<Object> passed = new ArrayList<>();
+    ByteBuffer batch = LengthPrefixedList.join(List.of(commands));
+    gate.pass(
+        caller,
+        new SessionRequest(PARTITION, SessionRequest.Kind.COMMANDS, 0, 0, 0, 0, batch),
+        refusal -> {},
+        passed::add);
+    return !passed.isEmpty();
+  }
+
+  private static ByteBuffer command(MachineOperation operation) {
+    return operation.writeTo(new FieldWriter()).text("id").text("key").text("").toBuffer();
+  }
+
+  private static boolean isUnaudited(Request<?> request) {
+    RequiredPermission access;
+    if (request instanceof TransactionRequest it) {
+      return isUnaudited(new CoordinatorRequest(PARTITION, it));
+    } else if (request instanceof ControllerRequest it) {
+      access = it.access();
+    } else if (request instanceof GroupRequest it) {
+      access = it.access();
+    } else {
+      access = ((ReplicaRequest<?>) request).access("orders");
+    }
+    return access.operation() != Operation.CLUSTER_ACTION
+        && !AuditLog.covers(GUEST, access, request);
+  }
+
+  private static Stream<Class<?>> recordsOf(Class<?> type) {
+    return type.isRecord()
+        ? Stream.of(type)
+        : Arrays.stream(type.getPermittedSubclasses())
+            .flatMap(AdministrativeRequestsTest::recordsOf);
+  }
+
+  /** Builds a value in which every string is the name of an outbox's group. */
+  private static Object sample(Class<?> type) {
+    if (type.isEnum()) {
+      return type.getEnumConstants()[0];
+    } else if (type.isPrimitive()) {
+      return Array.get(Array.newInstance(type, 1), 0);
+    } else if (type == GroupRequest.class) {
+      return reset(OUTBOX);
+    } else if (!type.isRecord()) {
+      return Stream.of(
+              OUTBOX, new UUID(1, 1), List.of(), Set.of(), Map.of(), ByteBuffer.allocate(0))
+          .filter(type::isInstance)
+          .findFirst()
+          .orElse(null);
+    }
+    Class<?>[] fields =
+        Arrays.stream(type.getRecordComponents())
+            .map(RecordComponent::getType)
+            .toArray(Class<?>[]::new);
+    try {
+      return type.getConstructor(fields)
+          .newInstance(Arrays.stream(fields).map(AdministrativeRequestsTest::sample).toArray());
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("Cannot build a sample of " + type, e);
+    }
+  }
+}
