@@ -5,7 +5,6 @@ import io.tidemark.common.Backup;
 import io.tidemark.common.BackupCheckResult;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ContinuousBackupStatus;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
@@ -178,7 +177,7 @@ public final class BackupAdmin {
 
   private CompletionStage<ControllerResponse> require(ControllerRequest request) {
     return metadata
-        .ask(request, reason -> new BackupException(ErrorCode.REQUEST_TIMED_OUT, reason))
+        .ask(request, BackupException::new)
         .thenApply(
             response -> {
               if (response instanceof ControllerResponse.Failed failed) {

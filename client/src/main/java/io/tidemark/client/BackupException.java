@@ -13,7 +13,7 @@ import io.tidemark.common.TidemarkException;
  *       {@link ErrorCode#INVALID_TOPIC_EXCEPTION}, {@link ErrorCode#TOPIC_ALREADY_EXISTS}, {@link
  *       ErrorCode#UNSUPPORTED_VERSION}, {@link ErrorCode#CLUSTER_AUTHORIZATION_FAILED}
  *   <li>A failure of the object store: {@link ErrorCode#KAFKA_STORAGE_ERROR}
- *   <li>No result: {@link ErrorCode#REQUEST_TIMED_OUT}
+ *   <li>No result: {@link ErrorCode#REQUEST_TIMED_OUT}, {@link ErrorCode#CLIENT_CLOSED}
  * </ul>
  */
 public final class BackupException extends TidemarkException {

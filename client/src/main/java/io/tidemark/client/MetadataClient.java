@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -58,14 +58,14 @@ final class MetadataClient {
 
   /** Waits for a controller that is being replaced. Only for requests that are safe to repeat. */
   CompletionStage<ControllerResponse> ask(
-      ControllerRequest request, Function<String, RuntimeException> silent) {
+      ControllerRequest request, BiFunction<ErrorCode, String, RuntimeException> silent) {
     return RequestRetrier.orFail(
             retrier.any(
                 ControllerAnswered.class,
                 replyTo -> new AskController(0, request, replyTo),
                 ANSWER,
                 answered -> !answered.response().error().isRetriable()),
-            silence -> silent.apply(silence.getMessage()))
+            silence -> silent.apply(silence.timedOutOrClosed(), silence.getMessage()))
         .thenApply(ControllerAnswered::response);
   }
 
@@ -80,7 +80,7 @@ final class MetadataClient {
                 answered -> isFinal.test(answered.response().error())),
             silence ->
                 new TopicException(
-                    ErrorCode.REQUEST_TIMED_OUT,
+                    silence.timedOutOrClosed(),
                     topic,
                     "%s; it is unknown whether this %s was done"
                         .formatted(silence.getMessage(), request.getClass().getSimpleName())))

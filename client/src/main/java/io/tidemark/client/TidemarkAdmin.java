@@ -437,7 +437,7 @@ public final class TidemarkAdmin {
             answer,
             silence ->
                 new VoterException(
-                    ErrorCode.REQUEST_TIMED_OUT,
+                    silence.timedOutOrClosed(),
                     brokerId,
                     silence.getMessage() + "; the voters may or may not have been changed"))
         .thenCompose(
@@ -498,7 +498,7 @@ public final class TidemarkAdmin {
                     RequestRetrier.least(DESCRIBE, apiTimeout)),
                 silence ->
                     new TopicException(
-                        ErrorCode.REQUEST_TIMED_OUT,
+                        silence.timedOutOrClosed(),
                         topic.topic(),
                         "broker %s did not describe its replica of partition %s: %s"
                             .formatted(broker, partition, silence.getMessage())))

@@ -14,7 +14,8 @@ import io.tidemark.common.TidemarkException;
  *       ErrorCode#CLUSTER_AUTHORIZATION_FAILED}
  *   <li>The cluster cannot take the request yet: {@link ErrorCode#BROKER_NOT_AVAILABLE}, {@link
  *       ErrorCode#RESTORING}
- *   <li>No result, so the change may still take effect: {@link ErrorCode#REQUEST_TIMED_OUT}
+ *   <li>No result, so the change may still take effect: {@link ErrorCode#REQUEST_TIMED_OUT}, {@link
+ *       ErrorCode#CLIENT_CLOSED}
  * </ul>
  */
 public final class VoterException extends TidemarkException {

@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,7 @@ public final class ClusterNodes {
       "the broker at %s has found no controller since it started; check that most controller quorum voters run";
 
   private final BrokerTransport transport;
+  private final BooleanSupplier isSystemTerminated;
 
   private final List<String> bootstrap;
   private final AtomicInteger next = new AtomicInteger();
@@ -62,14 +64,20 @@ public final class ClusterNodes {
    * @param bootstrap {@code host:port} of the actor systems of some brokers; at least one
    */
   public ClusterNodes(ActorSystem<?> system, List<String> bootstrap) {
-    this(new ActorTransport(system), bootstrap);
+    this(new ActorTransport(system), bootstrap, system.whenTerminated()::isCompleted);
   }
 
   public ClusterNodes(BrokerTransport transport, List<String> bootstrap) {
+    this(transport, bootstrap, () -> false);
+  }
+
+  private ClusterNodes(
+      BrokerTransport transport, List<String> bootstrap, BooleanSupplier isSystemTerminated) {
     if (bootstrap.isEmpty()) {
       throw new IllegalArgumentException("no broker address given; set at least one");
     }
     this.transport = transport;
+    this.isSystemTerminated = isSystemTerminated;
     this.bootstrap = List.copyOf(bootstrap);
     this.lookupThrottle =
         new TopicLookupThrottle(
@@ -89,7 +97,10 @@ public final class ClusterNodes {
             "invalid broker address '" + address + "'; allowed: host:port");
       }
     }
-    return new ClusterNodes(new ClientPortTransport(system, bootstrap), bootstrap);
+    return new ClusterNodes(
+        new ClientPortTransport(system, bootstrap),
+        bootstrap,
+        system.whenTerminated()::isCompleted);
   }
 
   /** Sends to one of the known brokers, in turn. */
@@ -167,8 +178,7 @@ public final class ClusterNodes {
               "This TidemarkClient was stopped. Connect a new client to send further requests."));
     }
     silentSince.putIfAbsent(address, System.nanoTime() + Math.min(LATE_NANOS, timeout.toNanos()));
-    return transport
-        .ask(address, question, timeout)
+    return askUnlessTerminated(address, question, timeout)
         .handle(
             (answered, failure) -> {
               if (FailureCauses.cause(failure) instanceof TimeoutException) {
@@ -198,6 +208,25 @@ public final class ClusterNodes {
                   : CompletableFuture.<T>failedFuture(failure);
             })
         .thenCompose(Function.identity());
+  }
+
+  private <T> CompletionStage<Object> askUnlessTerminated(
+      String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
+    try {
+      if (!isSystemTerminated.getAsBoolean()) {
+        return transport.ask(address, question, timeout);
+      }
+    } catch (IllegalStateException e) {
+      // The scheduler stops shortly before the termination is reported. Only the message
+      // distinguishes its exception from others.
+      if (!String.valueOf(e.getMessage()).contains("timer shutdown")) {
+        throw e;
+      }
+    }
+    return CompletableFuture.failedFuture(
+        new NoResponseException(
+            ErrorCode.CLIENT_CLOSED,
+            "the client's actor system has terminated; use a client of a running actor system"));
   }
 
   /** Returns whether a broker has recently answered that its new cluster restores itself. */

@@ -7,9 +7,14 @@ import io.tidemark.common.TidemarkException;
 public final class NoResponseException extends TidemarkException {
   /**
    * @param error REQUEST_TIMED_OUT, or BROKER_NOT_AVAILABLE or RESTORING when brokers run but
-   *     cannot answer yet
+   *     cannot answer yet, or CLIENT_CLOSED when the actor system has terminated
    */
   NoResponseException(ErrorCode error, String message) {
     super(error, message);
+  }
+
+  /** Returns the error code for operations that report every unavailable broker as a timeout. */
+  public ErrorCode timedOutOrClosed() {
+    return error() == ErrorCode.CLIENT_CLOSED ? error() : ErrorCode.REQUEST_TIMED_OUT;
   }
 }

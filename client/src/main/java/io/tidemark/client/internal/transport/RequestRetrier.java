@@ -79,7 +79,7 @@ public final class RequestRetrier {
 
   /**
    * Repeats the request until it has a final answer, or fails with something other than {@link
-   * NoResponseException}.
+   * NoResponseException}. The retries also end when the actor system has terminated.
    *
    * @param attempt can ask how long it may still wait. That is zero once the call has ended
    */
@@ -150,11 +150,15 @@ public final class RequestRetrier {
       boolean isLate = left().toMillis() < PAUSE_MS;
       if (failure == null && (isLate || isFinal.test(answer))) {
         result.complete(answer);
-      } else if (failure != null
-          && (isLate || !(FailureCauses.cause(failure) instanceof NoResponseException))) {
+      } else if (failure != null && (isLate || !isRetriable(failure))) {
         result.completeExceptionally(FailureCauses.cause(failure));
       }
       return result.isDone();
+    }
+
+    private static boolean isRetriable(Throwable failure) {
+      return FailureCauses.cause(failure) instanceof NoResponseException cause
+          && cause.error() != ErrorCode.CLIENT_CLOSED;
     }
   }
 
