@@ -3,6 +3,7 @@ package io.tidemark.internal.broker.actor;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.PostStop;
 import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
@@ -235,10 +236,11 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
             PeerDied.class, it -> run(new BrokerInput.PeerDied(it.brokerId(), it.incarnation())))
         .onMessage(VotersKnown.class, this::onVotersKnown)
         .onMessage(TruncationRecorder.Truncated.class, this::onTruncated)
-        .onMessage(SummarizeTruncations.class, this::onSummarizeTruncations)
+        .onMessage(SummarizeTruncations.class, tick -> summarizeTruncations())
         .onMessage(Inspect.class, this::onInspect)
         .onMessage(Leave.class, this::onLeave)
         .onMessage(Tick.class, this::onTick)
+        .onSignal(PostStop.class, stopped -> summarizeTruncations())
         .build();
   }
 
@@ -344,7 +346,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
     return this;
   }
 
-  private Behavior<BrokerMessage> onSummarizeTruncations(SummarizeTruncations tick) {
+  private Behavior<BrokerMessage> summarizeTruncations() {
     truncations.endInterval(self).ifPresent(it -> report(new BrokerEffect.Report(false, it)));
     return this;
   }

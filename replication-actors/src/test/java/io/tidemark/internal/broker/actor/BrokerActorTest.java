@@ -8,6 +8,7 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.FishingOutcomes;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
@@ -234,6 +235,37 @@ class BrokerActorTest {
     assertThat(status().notices())
         .filteredOn(it -> it.message().startsWith("truncation"))
         .hasSize(10);
+  }
+
+  @Test
+  void a_broker_that_stops_logs_its_pending_truncation_summary() {
+    for (int i = 0; i < 13; i++) {
+      broker.tell(new TruncationRecorder.Truncated(2, "truncation " + i));
+    }
+    assertThat(status().truncatedRecords()).isEqualTo(26);
+    Logger logger = (Logger) LoggerFactory.getLogger(NodeLoggerNames.BROKER);
+    Level level = logger.getLevel();
+    CompletableFuture<String> summary = new CompletableFuture<>();
+    AppenderBase<ILoggingEvent> lines =
+        new AppenderBase<>() {
+          @Override
+          protected void append(ILoggingEvent line) {
+            if (line.getMessage().contains("truncated further")) {
+              summary.complete(line.getMessage());
+            }
+          }
+        };
+    lines.start();
+    logger.addAppender(lines);
+    logger.setLevel(Level.INFO);
+    try {
+      kit.stop(broker, TIMEOUT);
+
+      assertThat(summary).succeedsWithin(TIMEOUT).asString().contains("truncations: 3, records: 6");
+    } finally {
+      logger.setLevel(level);
+      logger.detachAppender(lines);
+    }
   }
 
   @Test
