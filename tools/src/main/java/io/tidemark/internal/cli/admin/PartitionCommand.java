@@ -63,7 +63,7 @@ public final class PartitionCommand implements Callable<Integer> {
     return 0;
   }
 
-  private static List<String> linesOf(PartitionReport report) {
+  static List<String> linesOf(PartitionReport report) {
     List<String> lines = new ArrayList<>();
     lines.add(
         "Partition %s of topic '%s': %s in leader epoch %s, ISR %s"
@@ -83,10 +83,12 @@ public final class PartitionCommand implements Callable<Integer> {
     lines.addAll(
         List.of("", ReplicaLogDrawing.LEGEND, "", "Leader epochs and their start offsets"));
     report.replicas().forEach(it -> lines.add(epochsOf(it)));
-    lines.addAll(List.of("", "Follower lag"));
-    report.replicas().stream()
-        .filter(it -> it.node() != report.leader())
-        .forEach(it -> lines.add(lagOf(it)));
+    List<PartitionReport.Replica> followers =
+        report.replicas().stream().filter(it -> it.node() != report.leader()).toList();
+    if (!followers.isEmpty()) {
+      lines.addAll(List.of("", "Follower lag"));
+      followers.forEach(it -> lines.add(lagOf(it)));
+    }
     lines.addAll(
         List.of("", report.events().isEmpty() ? "No recent events" : "Events, newest first"));
     for (ClusterHistoryEvent event : report.events()) {
