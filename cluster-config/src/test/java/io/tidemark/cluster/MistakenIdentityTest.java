@@ -1,5 +1,6 @@
 package io.tidemark.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -7,6 +8,7 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.common.NodeFailure;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -62,7 +64,10 @@ class MistakenIdentityTest {
   void a_new_node_with_a_copied_id_ends_and_stays_out_while_the_original_is_down() {
     await(start(0).whenReady());
 
-    await(start(1).system().getWhenTerminated());
+    Tidemark duplicate = start(1);
+    assertThat(await(duplicate.whenFailed()).reason())
+        .isEqualTo(NodeFailure.Reason.DUPLICATE_BROKER_ID);
+    await(duplicate.system().getWhenTerminated());
     stopAll();
 
     String reason = assertThrows(IllegalStateException.class, () -> start(1)).getMessage();

@@ -1,10 +1,12 @@
 package io.tidemark.cluster.internal.replica;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.ManualTime;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.common.NodeFailure;
 import io.tidemark.internal.journal.directory.StorageDirectory;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.io.IOException;
@@ -47,6 +49,11 @@ class NodeDirectoryTest {
 
       assertEquals(ownerStays, FatalFailureMonitor.get(kit.system()).hasFailed());
       assertEquals(ownerStays, Files.exists(path.resolve("duplicate-id")));
+      if (ownerStays) {
+        assertThat(FatalFailureMonitor.get(kit.system()).failure().thenApply(NodeFailure::reason))
+            .succeedsWithin(Duration.ofSeconds(20))
+            .isEqualTo(NodeFailure.Reason.DUPLICATE_BROKER_ID);
+      }
     }
   }
 }
