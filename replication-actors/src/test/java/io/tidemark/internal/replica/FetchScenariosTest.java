@@ -1,6 +1,7 @@
 package io.tidemark.internal.replica;
 
 import static io.tidemark.internal.replica.ScenarioBatches.stored;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -15,9 +16,12 @@ import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaScenario.Packet;
 import io.tidemark.internal.replication.ReplicaSettings;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Scenarios 11 to 19: what a fetch and its answer may change, and what not. */
 class FetchScenariosTest {
@@ -330,7 +334,7 @@ class FetchScenariosTest {
 
   @Test
   void s39_a_batch_that_does_not_match_its_checksum_is_not_appended_and_asked_for_again() {
-    a.inEpoch(0).withBatchUpTo(6);
+    a.inEpoch(0).withBatchUpTo(5).withBatchUpTo(6);
     b.inEpoch(0).withBatchUpTo(5);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.persisted(A);
@@ -344,5 +348,58 @@ class FetchScenariosTest {
     assertFalse(b.disk.isWriting());
     assertEquals(5, b.end());
     assertTrue(b.warnings.get(0).startsWith("rejected"), b.warnings.toString());
+    assertFollowerFetchesAgainFrom(5);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {4, 6})
+  void a_batch_with_a_wrong_base_offset_is_not_appended(int baseOffset) {
+    long requestId = fetchAtFiveOfEightCommittedRecords();
+
+    scenario.input(
+        B, new Answered(requestId, answer(8, 0).withRecords(stored(0, baseOffset, "x"))));
+
+    assertFalse(b.disk.isWriting());
+    assertThat(b.warnings).anyMatch(it -> it.contains(baseOffset + " where 5 is expected"));
+    assertFollowerFetchesAgainFrom(5);
+  }
+
+  @Test
+  void a_followers_high_watermark_is_capped_at_its_log_end_while_it_catches_up() {
+    long requestId = fetchAtFiveOfEightCommittedRecords();
+
+    scenario.input(B, new Answered(requestId, answer(8, 0).withRecords(stored(0, 5, "m5"))));
+    assertEquals(5, b.highWatermark());
+    scenario.persisted(B);
+    assertEquals(6, b.end());
+    assertEquals(6, b.highWatermark());
+
+    scenario.settle();
+    assertEquals(8, b.highWatermark());
+  }
+
+  /** Drops the leader's response and returns its request ID, so that a test can replace it. */
+  private long fetchAtFiveOfEightCommittedRecords() {
+    a.inEpoch(0).withBatchUpTo(5).withBatchUpTo(6).withBatchUpTo(8).withHighWatermark(8);
+    b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
+    scenario.elect(A, /* leaderEpoch= */ 0, A);
+    scenario.persisted(A);
+    scenario.deliver(fetchOf(B));
+    return requestIdOf(answerTo(B));
+  }
+
+  private void assertFollowerFetchesAgainFrom(long offset) {
+    List<Long> offsets = new ArrayList<>();
+    scenario.onSend =
+        packet -> {
+          if (packet.from() == B && packet.asks(FetchRequest.class)) {
+            offsets.add(packet.fetch().fetchOffset());
+          }
+        };
+    scenario.pass(ReplicaSettings.DEFAULT.fetchMaxWaitMs());
+    scenario.settle();
+
+    assertThat(offsets).startsWith(offset);
+    assertEquals(a.log(), b.log());
   }
 }

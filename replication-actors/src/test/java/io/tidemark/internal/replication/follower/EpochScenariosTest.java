@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.follower;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -7,12 +8,14 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
+import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.Diverging;
 import io.tidemark.internal.replica.ScenarioReplica;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaSettings;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -80,11 +83,19 @@ class EpochScenariosTest {
   @Test
   void s04_logs_that_differ_in_several_epochs_converge_in_several_rounds() {
     a.inEpoch(0).withBatch("a0").inEpoch(2).withBatch("a1").inEpoch(5).withBatch("a2");
-    b.inEpoch(0).withBatch("a0").inEpoch(2).withBatch("a1").inEpoch(4).withBatch("b2");
+    b.inEpoch(0).withBatch("a0").inEpoch(1).withBatch("b1").inEpoch(4).withBatch("b2");
+    List<Long> fetchOffsets = new ArrayList<>();
+    scenario.onSend =
+        sent -> {
+          if (sent.asks(FetchRequest.class) && sent.from() == B) {
+            fetchOffsets.add(sent.fetch().fetchOffset());
+          }
+        };
     scenario.elect(A, /* leaderEpoch= */ 5, A);
 
     scenario.settle();
 
+    assertThat(fetchOffsets).as("each round truncates one epoch").startsWith(3L, 2L, 1L);
     assertEquals("0@0 2@1 5@2", b.epochs());
     assertEquals(a.log(), b.log());
   }
