@@ -9,7 +9,8 @@ import scala.language.implicitConversions
 import scala.reflect.ClassTag
 
 /**
- * The functions that run a type's calls to the outside, each at least once. Immutable.
+ * The functions that run a state machine type's external calls (side effects), each at least once.
+ * This class is immutable. See `io.tidemark.machine.ExternalCalls` for the full contract.
  *
  * {{{
  * machines.init(Order, ExternalCalls.on[Charge](payments.charge).on[Annul](payments.annul, maxRunning = 8))
@@ -18,19 +19,29 @@ import scala.reflect.ClassTag
 @ApiMayChange
 final class ExternalCalls private (val asJava: machine.ExternalCalls.Chain) {
 
-  /** Adds the function of a class, or of each case of a sealed trait. Its result must fit `ExternalCall[R]`. */
+  /**
+   * Adds the function that runs external calls of class `C`, or of every case if `C` is a sealed
+   * trait. The function's result must conform to the `R` of the call's `ExternalCall[R]`.
+   */
   def on[C]: ExternalCalls.On[C] = new ExternalCalls.On[C](asJava)
 }
 
 @ApiMayChange
 object ExternalCalls {
+
+  /** The empty set of functions, for a state machine type that makes no external calls. */
   val none: ExternalCalls = new ExternalCalls(machine.ExternalCalls.none())
 
+  /** Starts a set of functions with the function for external calls of class `C`. */
   def on[C]: On[C] = none.on[C]
 
-  /** Lets the test kit take them. */
+  /** Converts implicitly to the Java class, so that you can pass the functions to the test kit. */
   implicit def toJava(calls: ExternalCalls): machine.ExternalCalls = calls.asJava
 
+  /**
+   * The intermediate result of `on[C]`. Apply it to the function, and optionally to a limit on
+   * concurrent calls.
+   */
   final class On[C] private[ExternalCalls] (before: machine.ExternalCalls.Chain) {
     def apply[A, R](function: C => Future[A], maxRunning: Int = machine.ExternalCalls.DEFAULT_MAX_RUNNING)(
         implicit tag: ClassTag[C],

@@ -8,8 +8,9 @@ import scala.language.implicitConversions
 import scala.reflect.ClassTag
 
 /**
- * A type of replicated state machine, with events `E` and the state `S`. Immutable. A handler for a
- * sealed trait gets all of its cases.
+ * Defines a type of replicated state machine with events `E` and state `S`. This class is immutable,
+ * so adding a handler or a setting returns a copy. A handler for a sealed trait receives all of the
+ * trait's cases. See `io.tidemark.machine.MachineType` for the full contract.
  *
  * {{{
  * MachineType[Added, Long]("counter", 0)
@@ -19,7 +20,11 @@ import scala.reflect.ClassTag
  * }}}
  */
 final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
+
+  /** Returns the name that identifies this type in the cluster. */
   def name: String = asJava.name
+
+  /** Returns the name of the topic that stores this type's events. */
   def topic: String = asJava.topic
 
   /**
@@ -31,7 +36,10 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
    */
   def onCommand[C]: OnCommand[C] = new OnCommand[C]
 
-  /** Adds the handler for the results of a message or a call: `(state, request, result, effect) => ...`. */
+  /**
+   * Adds the handler for the result of a message to another state machine or of an external call.
+   * The handler has the form `(state, request, result, effect) => ...`.
+   */
   @ApiMayChange
   def onResult[C]: MachineType.OnResult[E, S, C] = new MachineType.OnResult(this)
 
@@ -42,20 +50,40 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
   def onEvent[T <: E: ClassTag](handler: (S, T) => S): MachineType[E, S] =
     forEachCase[T, T](_.onEvent[T](_, (state: S, event: T) => handler(state, event)))
 
-  /** Declares a list of the IDs of the machines whose state meets the condition. */
+  /**
+   * Declares a named list of the state machines whose state meets the condition. Read their IDs
+   * with `MachineSet.list`.
+   */
   @ApiMayChange
   def withList(name: String)(condition: S => Boolean): MachineType[E, S] =
     new MachineType(asJava.withList(name, (state: S) => condition(state)))
 
+  /** Sets the number of partitions over which the state machines are distributed. */
   def withPartitions(partitions: Int): MachineType[E, S] = new MachineType(asJava.withPartitions(partitions))
+
+  /** Sets how long events are kept for readers of the type's topic. */
   def withEventRetention(retention: FiniteDuration): MachineType[E, S] = new MachineType(asJava.withEventRetention(retention))
+
+  /**
+   * Limits how many state machines of each partition stay in memory. Idle state machines beyond the
+   * limit are passivated.
+   */
   def withMaxInMemory(machines: Int): MachineType[E, S] = new MachineType(asJava.withMaxInMemory(machines))
+
+  /** Sets how long idempotency keys are remembered. */
   def withIdempotencyRetention(retention: FiniteDuration): MachineType[E, S] =
     new MachineType(asJava.withIdempotencyRetention(retention))
+
+  /** Sets the version of this type's code, which distinguishes old and new nodes during a rolling upgrade. */
   def withVersion(version: Int): MachineType[E, S] = new MachineType(asJava.withVersion(version))
+
+  /** Declares how the stored classes differ from those of the previous version. */
   def withSchemaChange(change: SchemaChange): MachineType[E, S] = new MachineType(asJava.withSchemaChange(change.asJava))
 
-  /** A step of its own, so that the caller names only the command, and the compiler finds the reply. */
+  /**
+   * The intermediate result of `onCommand[C]`. It lets you name only the command's type, while the
+   * compiler infers the reply's type.
+   */
   final class OnCommand[C] private[MachineType] {
     def apply[A, M, R](handler: (S, C, Effects[E, S]) => Effect[E, S, _ <: A])(
         implicit tag: ClassTag[C],
@@ -68,6 +96,7 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
     }
   }
 
+  /** The intermediate result of `onQuery[Q]`, which you apply to the query's handler. */
   final class OnQuery[Q] private[MachineType] {
     def apply[A, M, R](handler: (S, Q) => A)(
         implicit tag: ClassTag[Q],
@@ -85,15 +114,19 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
 
 object MachineType {
 
-  /** A type without handlers. Each machine has the state `empty` before its first event. */
+  /** Creates a type without handlers. Each state machine has the state `empty` before its first event. */
   def apply[E, S](name: String, empty: S): MachineType[E, S] = new MachineType(machine.MachineType.of[E, S](name, empty))
 
-  /** Lets `send` and the test kit take it. */
+  /** Converts implicitly to the Java class, so that you can pass the type to `send` and to the test kit. */
   implicit def toJava[E, S](machineType: MachineType[E, S]): machine.MachineType[E, S] = machineType.asJava
 
+  /** The intermediate result of `onResult[C]`, which you apply to the result's handler. */
   final class OnResult[E, S, C] private[MachineType] (private[MachineType] val before: MachineType[E, S])
 
-  /** A conversion, so that the compiler knows the result's type before it reads the handler. */
+  /**
+   * Accepts the handler for `onResult[C]`. It is an implicit class so that the compiler infers the
+   * result's type before it checks the handler.
+   */
   implicit final class OnTypedResult[E, S, C, R](on: OnResult[E, S, C])(implicit isRequest: C <:< machine.Request[R]) {
     def apply(handler: (S, C, R, Effects[E, S]) => EffectBuilder[E, S])(implicit tag: ClassTag[C]): MachineType[E, S] = {
       val any: machine.ResultHandler[E, S, machine.Request[R], R] =

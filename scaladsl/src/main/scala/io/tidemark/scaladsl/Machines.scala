@@ -13,34 +13,55 @@ import scala.concurrent.duration.FiniteDuration
 import scala.jdk.CollectionConverters._
 import scala.jdk.OptionConverters._
 
-/** The entry point for replicated state machines. */
+/**
+ * The entry point for starting and calling replicated state machines. See
+ * `io.tidemark.machine.Machines` for the full contract.
+ */
 final class Machines private (val asJava: machine.Machines) {
 
-  /** Starts a type on this node. Call it on each node at each start. */
+  /**
+   * Starts a state machine type, with the functions that run its external calls. Call this method
+   * on every node, each time the node starts.
+   */
   def init[E, S](machineType: MachineType[E, S], calls: ExternalCalls = ExternalCalls.none): MachineSet[E, S] =
     new MachineSet(asJava.init(machineType.asJava, calls.asJava))
 
   /** Lists, retries and discards the failing timers of the type with this name. */
   def parkedWork(machineType: String): ParkedWork = new ParkedWork(asJava.parkedWork(machineType))
 
-  /** Stops a client from `connect`, and fails its unanswered requests. */
+  /**
+   * Stops a client that was created with `connect`, and fails its unanswered requests. The future
+   * fails for the instance of a node.
+   */
   def stop(): Future[Done] = asJava.stop().future
 }
 
 object Machines {
 
-  /** The machines of this system's node. It starts the node. */
+  /** Returns the entry point of the node in this actor system, and starts the node if necessary. */
   def apply(system: ClassicActorSystemProvider): Machines = new Machines(machine.Machines.get(system))
 
-  /** Calls machines from outside of the cluster. `bootstrap` has `host:port` of some client ports. */
+  /**
+   * Creates a client that calls state machines from outside the cluster. `bootstrap` lists the
+   * client ports of some nodes as `host:port`.
+   */
   def connect(system: ClassicActorSystemProvider, bootstrap: Iterable[String]): Machines =
     new Machines(machine.Machines.connect(system, bootstrap.toList.asJava))
 }
 
-/** The timers of one type whose commands have failed. `retry` and `discard` return false without such a timer. */
+/**
+ * Administers the timers of one state machine type whose commands have failed. See
+ * `io.tidemark.machine.ParkedWork` for the full contract.
+ */
 final class ParkedWork private[scaladsl] (val asJava: machine.ParkedWork) {
+
+  /** Lists the work that is currently parked. */
   def list(): Future[Seq[machine.ParkedWorkItem]] = asJava.list().futureOf(_.asScala.toSeq)
+
+  /** Retries a parked timer. The result is false if there is no such timer. */
   def retry(machineId: String, key: String): Future[Boolean] = asJava.retry(machineId, key).futureOf(_.booleanValue)
+
+  /** Discards a parked timer. The result is false if there is no such timer. */
   def discard(machineId: String, key: String): Future[Boolean] = asJava.discard(machineId, key).futureOf(_.booleanValue)
 
   /** Removes the pending messages and results to a type that does not exist, and returns their number. */
@@ -48,44 +69,73 @@ final class ParkedWork private[scaladsl] (val asJava: machine.ParkedWork) {
   def discardMessagesTo(receiver: String): Future[Long] = asJava.discardMessagesTo(receiver).futureOf(_.longValue)
 }
 
-/** All machines of one type. */
+/**
+ * Gives access to all state machines of one type. See `io.tidemark.machine.MachineSet` for the full
+ * contract.
+ */
 final class MachineSet[E, S] private[scaladsl] (val asJava: machine.MachineSet[E, S]) {
+
+  /** Returns a reference to the state machine with this ID, which does not have to be created first. */
   def refFor(id: String): MachineRef[S] = new MachineRef(asJava.refFor(id))
 
-  /** The sorted IDs in a list that begin with `prefix` and follow `afterId`. It is no snapshot. */
+  /**
+   * Emits the IDs in the named list that start with `prefix` and come after `afterId`, in sorted
+   * order. The result is not a snapshot, because the list can change while it is read.
+   */
   @ApiMayChange
   def list(name: String, prefix: String = "", afterId: String = ""): Source[String, NotUsed] =
     asJava.list(name, prefix, afterId).asScala
 
-  /** The event in a record of the type's topic. Throws `MachineException` if the reader may have missed events. */
+  /**
+   * Decodes a record of the type's topic, and returns `None` if it contains no event. Throws
+   * `MachineException` if the reader may have missed events.
+   */
   def eventOf(record: ConsumerRecord[_, ByteBuffer]): Option[E] = asJava.eventOf(record.value, record.headers).toScala
 
-  /** Like `eventOf`, for a reader that accepts gaps. */
+  /** Works like `eventOf`, but does not throw if the reader may have missed events. */
   def eventOfIgnoringGaps(record: ConsumerRecord[_, ByteBuffer]): Option[E] =
     asJava.eventOfIgnoringGaps(record.value, record.headers).toScala
 }
 
-/** One machine, wherever it runs. Its futures fail with `MachineException`. */
+/**
+ * Sends commands and queries to one state machine, on whichever node it runs. Failed requests are
+ * reported as `MachineException`. See `io.tidemark.machine.MachineRef` for the full contract.
+ */
 final class MachineRef[S] private[scaladsl] (val asJava: machine.MachineRef[S]) {
+
+  /** Returns the state machine's ID. */
   def id: String = asJava.id
+
+  /** Returns a reference to the same state machine with a different request timeout. */
   def withTimeout(limit: FiniteDuration): MachineRef[S] = new MachineRef(asJava.withTimeout(limit))
 
-  /** Runs a command once, through retries and fail-overs. */
+  /** Sends a command and returns its reply. Internal retries and failovers never apply the command twice. */
   def ask[R](command: Command[_ >: S, R]): Future[R] = asJava.ask(command).future
 
-  /** Runs a command, unless this machine has run it with the key. Another command with that key fails. */
+  /**
+   * Sends a command that is applied only if the state machine does not remember the idempotency
+   * key, so that you can safely repeat the request. A different command with the same key fails.
+   */
   def ask[R](command: Command[_ >: S, R], idempotencyKey: String): Future[R] = asJava.ask(command, idempotencyKey).future
 
-  /** Reads linearizably. */
+  /** Runs a linearizable query, which sees every command that completed before the query began. */
   def ask[R](query: Query[_ >: S, R]): Future[R] = asJava.ask(query).future
 
-  /** Reads this node's copy, which may be old. It includes all up to another caller's `position`. */
+  /**
+   * Runs a query on this node's replica, which may be stale. Pass another caller's `position` to
+   * see at least what that caller has seen.
+   */
   def askLocal[R](query: Query[_ >: S, R], position: Long = 0): Future[R] = asJava.askLocal(query, position).future
+
+  /**
+   * Returns a token for how much of the log this caller has seen, which another caller can pass to
+   * `askLocal`.
+   */
   def position: Long = asJava.position
 
   /** Runs the commands of a stream in order, and emits their replies. */
   def flow[R](inFlight: Int): Flow[Command[_ >: S, R], R, NotUsed] = asJava.flow[R, Command[_ >: S, R]](inFlight).asScala
 
-  /** Emits the current answer, and then each different one. */
+  /** Returns a source that emits the query's current answer, and then a new answer when it changes. */
   def watch[R](query: Query[_ >: S, R]): Source[R, NotUsed] = asJava.watch(query).asScala
 }

@@ -4,7 +4,8 @@ import io.tidemark.machine
 import scala.reflect.ClassTag
 
 /**
- * Says how the classes of a machine or a map differ from those of the version before. Immutable.
+ * Describes how the classes of a state machine or a replicated map differ from those of the previous
+ * version, so that stored data stays readable. This class is immutable.
  * `io.tidemark.machine.SchemaChange` describes each step.
  *
  * {{{
@@ -12,20 +13,38 @@ import scala.reflect.ClassTag
  * }}}
  */
 final class SchemaChange private (val asJava: machine.SchemaChange) {
+
+  /** Declares a new field of `T`, which has the value `initial` when older data is read. */
   def addField[T: ClassTag](name: String, initial: Any): SchemaChange = new SchemaChange(asJava.addField(of[T], name, initial))
+
+  /** Declares that a field of `T` was renamed. */
   def renameField[T: ClassTag](from: String, to: String): SchemaChange = new SchemaChange(asJava.renameField(of[T], from, to))
 
-  /** `F` is the type that the field had. Older code reads `substitute` instead. */
+  /** Declares that a field of type `F` was removed from `T`. Older code reads `substitute` in its place. */
   def removeField[T: ClassTag, F: ClassTag](name: String, substitute: F): SchemaChange =
     new SchemaChange(asJava.removeField(of[T], name, of[F], substitute))
+
+  /** Declares that the class `T` was previously named `from`. */
   def renameClass[T: ClassTag](from: String): SchemaChange = new SchemaChange(asJava.renameClass(from, of[T]))
+
+  /**
+   * Declares that `B` replaces `A`. The function `up` converts older data, and `down` converts
+   * newer data for older code.
+   */
   def convert[A: ClassTag, B: ClassTag](up: A => B, down: B => A): SchemaChange =
     new SchemaChange(asJava.convert[A, B](of[A], of[B], up(_), down(_)))
+
+  /**
+   * Declares that the empty state has changed. `former` is the previous empty state, expressed with
+   * the current classes.
+   */
   def changeEmptyState(former: Any): SchemaChange = new SchemaChange(asJava.changeEmptyState(former))
 
   private def of[T](implicit tag: ClassTag[T]): Class[T] = tag.runtimeClass.asInstanceOf[Class[T]]
 }
 
 object SchemaChange {
+
+  /** Starts describing the changes that lead to the given version. */
   def toVersion(version: Int): SchemaChange = new SchemaChange(machine.SchemaChange.toVersion(version))
 }

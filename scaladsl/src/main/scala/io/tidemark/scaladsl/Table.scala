@@ -8,20 +8,39 @@ import scala.concurrent.Future
 import scala.jdk.CollectionConverters._
 import scala.jdk.OptionConverters._
 
-/** The last value of each key of a topic, in memory. */
+/**
+ * Follows a topic and keeps the latest value of each key in memory. See `io.tidemark.client.Table`
+ * for the full contract.
+ */
 final class Table[K, V] private (val asJava: client.Table[K, V]) extends AutoCloseable {
+
+  /**
+   * Completes when the table has all records that were committed before this call, up to each
+   * partition's first open transaction.
+   */
   def caughtUp(): Future[Done] = asJava.caughtUp().future
+
+  /** Returns the latest value that the table has read for the key, or `None` if the key is absent. */
   def get(key: K): Option[V] = asJava.get(key).toScala
+
+  /** Returns an immutable copy of the table's contents. */
   def snapshot(): Map[K, V] = asJava.snapshot().asScala.toMap
 
-  /** A deleted key has no value. */
+  /**
+   * Emits the current value of each key, followed by the changes, with `None` for a deleted key. A
+   * slow stream skips to a key's latest value.
+   */
   def changes(): Source[(K, Option[V]), NotUsed] = asJava.changes().asScala.map(it => (it.key, Option(it.value)))
 
+  /** Stops reading the topic, and completes when the table has stopped. */
   def stop(): Future[Done] = asJava.stop().future
 
+  /** Stops the table, for use as an `AutoCloseable`. */
   override def close(): Unit = asJava.close()
 }
 
 object Table {
+
+  /** Creates a table and starts reading the topic. Use `caughtUp` to wait for the existing records. */
   def apply[K, V](settings: ConsumerSettings[K, V], topic: String): Table[K, V] = new Table(client.Table.of(settings, topic))
 }

@@ -10,14 +10,14 @@ import scala.language.implicitConversions
 import scala.reflect.ClassTag
 
 /**
- * Tidemark with Scala's types. Import `io.tidemark.scaladsl._`, and start at [[Tidemark]].
+ * The Scala API of Tidemark. Import `io.tidemark.scaladsl._`, and start at [[Tidemark]].
  *
- * Each class has the name, the guarantees and the errors of its class in the Java API, and `asJava`
- * returns that. Settings and records are the Java classes themselves.
+ * Each class wraps the Java class of the same name, and has the same guarantees and errors. `asJava`
+ * returns the wrapped object. Settings and records are the Java classes themselves.
  */
 package object scaladsl {
 
-  /** Lets settings and timers take `5.seconds`. */
+  /** Converts Scala durations implicitly, so that you can pass `5.seconds` to settings and timers. */
   implicit def tidemarkDuration(duration: FiniteDuration): java.time.Duration = duration.toJava
 
   type Command[S, R] = machine.Command[S, R]
@@ -37,17 +37,30 @@ package object scaladsl {
   type Versioned[V] = recipes.Versioned[V]
 
   type Serializer[T] = serialization.Serializer[T]
+
+  /**
+   * Creates serializers for keys and values. See `io.tidemark.serialization.Serializer` for the
+   * full contract.
+   */
   object Serializer {
     def string: Serializer[String] = serialization.Serializer.string()
     def bytes: Serializer[Array[Byte]] = serialization.Serializer.bytes()
 
-    /** For case classes and sealed traits, with options and collections in them. */
+    /**
+     * Writes case classes and sealed traits as JSON, including the options and collections that
+     * they contain.
+     */
     def json[T: ClassTag]: Serializer[T] = serialization.Serializer.json(plainClass[T])
     def ofSystem[T](system: ClassicActorSystemProvider): Serializer[T] =
       serialization.Serializer.ofSystem[T](system)
   }
 
   type Deserializer[T] = serialization.Deserializer[T]
+
+  /**
+   * Creates deserializers for keys and values. See `io.tidemark.serialization.Deserializer` for the
+   * full contract.
+   */
   object Deserializer {
     def string: Deserializer[String] = serialization.Deserializer.string()
     def bytes: Deserializer[Array[Byte]] = serialization.Deserializer.bytes()
@@ -57,23 +70,31 @@ package object scaladsl {
   }
 
   type ProducerSettings[K, V] = client.ProducerSettings[K, V]
+
+  /** Creates a producer's settings from a client and the serializers for keys and values. */
   object ProducerSettings {
     def apply[K, V](tidemark: TidemarkClient, keys: Serializer[K], values: Serializer[V]): ProducerSettings[K, V] =
       client.ProducerSettings.create(tidemark.asJava, keys, values)
   }
 
   type ConsumerSettings[K, V] = client.ConsumerSettings[K, V]
+
+  /** Creates a consumer's settings from a client and the deserializers for keys and values. */
   object ConsumerSettings {
     def apply[K, V](tidemark: TidemarkClient, keys: Deserializer[K], values: Deserializer[V]): ConsumerSettings[K, V] =
       client.ConsumerSettings.create(tidemark.asJava, keys, values)
   }
 
   type CommitterSettings = client.CommitterSettings
+
+  /** Creates the settings that control how `Committer` batches offsets. */
   object CommitterSettings {
     def apply(tidemark: TidemarkClient): CommitterSettings = client.CommitterSettings.create(tidemark.asJava)
   }
 
   type ProducerRecord[K, V] = client.ProducerRecord[K, V]
+
+  /** Creates a record to send, optionally to a specific partition. */
   object ProducerRecord {
     def apply[K, V](topic: String, key: K, value: V): ProducerRecord[K, V] =
       new client.ProducerRecord[K, V](topic, key, value)
@@ -82,12 +103,16 @@ package object scaladsl {
   }
 
   type ProducerMessage[K, V, P] = client.ProducerMessage[K, V, P]
+
+  /** Combines a record with a value that `Producer.flow` passes through to the record's result. */
   object ProducerMessage {
     def apply[K, V, P](record: ProducerRecord[K, V], passThrough: P): ProducerMessage[K, V, P] =
       new client.ProducerMessage(record, passThrough)
   }
 
   type NewTopic = client.NewTopic
+
+  /** Creates the definition of a topic for `ensureTopic` or `createTopic`. */
   object NewTopic {
     def apply(
         name: String,
@@ -98,10 +123,16 @@ package object scaladsl {
   }
 
   type TopicPartition = client.TopicPartition
+
+  /** Identifies a partition by its topic's name and its index. */
   object TopicPartition {
     def apply(topic: String, partition: Int): TopicPartition = new client.TopicPartition(topic, partition)
   }
 
+  /**
+   * Selects the topics or partitions that a consumer reads. See `io.tidemark.client.Subscriptions`
+   * for the full contract.
+   */
   object Subscriptions {
     def topics(names: String*): Subscription = client.Subscriptions.topics(names.toSet.asJava)
     def assignmentWithOffset(offsets: Map[TopicPartition, Long]): Subscription =
