@@ -44,7 +44,8 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p>A lock is overloaded when claims keep arriving while five waiters in a row give up just as
  * their turn comes. It then keeps its queue short by failing further claims with a {@link
- * java.util.concurrent.RejectedExecutionException}, until it has rejected none for 10 seconds.
+ * java.util.concurrent.RejectedExecutionException}, until 10 seconds pass without a rejection or
+ * without a handover.
  *
  * <p>A lock's name has 1 to 1,000 characters, and all methods throw an {@link
  * IllegalArgumentException} for other names. If a request to the cluster fails, stages fail with a

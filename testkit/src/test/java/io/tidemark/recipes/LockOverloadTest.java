@@ -59,6 +59,25 @@ class LockOverloadTest {
   }
 
   @Test
+  void candidates_that_retry_behind_a_lasting_holder_do_not_prolong_the_overload() {
+    for (int i = 0; i < 4; i++) {
+      ask(acquire(i));
+    }
+    for (int i = 0; i < 5; i++) {
+      ask(acquire(i + 4));
+      ask(new Withdraw(acquire(i).claim()));
+    }
+
+    List<Long> replies = new ArrayList<>();
+    for (int second = 0; second < 12; second++) {
+      replies.add(ask(acquire(9)));
+      kit.advance(Duration.ofSeconds(1));
+    }
+
+    assertThat(replies).startsWith(LockMachine.REJECTED).endsWith(LockMachine.NO_TOKEN);
+  }
+
+  @Test
   void waiters_that_leave_together_are_not_an_overload() {
     for (int i = 0; i < 20; i++) {
       ask(acquire(i));

@@ -27,10 +27,16 @@ public final class LockMachine {
 
   static final int MAX_CLAIMS = 1_000;
 
-  /** An overload is over when no claim has been rejected for this long. */
+  /** An overload is over when there has been no rejection, or no handover, for this long. */
   private static final Duration RECOVERY = Duration.ofSeconds(10);
 
   private static final String RECOVERY_TIMER = "recovery";
+
+  /**
+   * Ends the overload when one holder keeps the lock. Otherwise, the rejected candidates of an
+   * election would prolong the overload forever with their retries.
+   */
+  private static final String HANDOVER_TIMER = "handover";
 
   /** After a forced release, the holder has at most this time to learn of it. */
   static final Duration GRACE = Duration.ofSeconds(10);
@@ -135,7 +141,12 @@ public final class LockMachine {
               (queue, withdraw, effect) -> leave(queue, withdraw.claim(), true, effect))
           .onCommand(
               EndOverload.class,
-              (queue, end, effect) -> effect.persist(new OverloadEnded()).thenReply(after -> true))
+              (queue, end, effect) ->
+                  effect
+                      .persist(new OverloadEnded())
+                      .cancelTimer(RECOVERY_TIMER)
+                      .cancelTimer(HANDOVER_TIMER)
+                      .thenReply(after -> true))
           .onCommand(Revoke.class, LockMachine::revoke)
           .onQuery(GetHead.class, (queue, get) -> queue.head())
           .onEvent(
@@ -190,6 +201,9 @@ public final class LockMachine {
     }
     Left left = new Left(claim, effect.revision(), gaveUp);
     var removal = effect.persist(left).cancelTimer(claim).cancelTimer(graceOf(claim));
+    if (queue.head().claim().equals(claim) && queue.admissionAfter(left).isOverloaded()) {
+      removal = removal.startTimer(HANDOVER_TIMER, new EndOverload(), RECOVERY);
+    }
     boolean overloadBegins =
         !queue.admission().isOverloaded() && queue.admissionAfter(left).isOverloaded();
     return (overloadBegins ? restartRecovery(removal) : removal).thenReply(after -> true);
