@@ -70,11 +70,17 @@ final class AuditLog {
    * hour.
    */
   private static boolean isAmbiguous(Caller caller, Request<?> request) {
+    boolean isClient = caller.kind() == Caller.Kind.CLIENT;
+    if (request instanceof GroupRequest.CommitInTransaction transactional) {
+      return isClient && isAmbiguous(caller, transactional.commit());
+    }
     if (request instanceof GroupRequest.CommitOffsets commit) {
-      return commit.memberId().isEmpty() && !commit.beginsTopic();
+      // Without a generation, an empty group accepts a commit with any member ID.
+      boolean needsNoMembership = commit.memberId().isEmpty() || commit.generation() < 0;
+      return needsNoMembership && (isClient || !commit.beginsTopic());
     }
     return request instanceof GroupRequest.RemoveMember
-        || (caller.kind() == Caller.Kind.CLIENT
+        || (isClient
             && request instanceof CoordinatorRequest it
             && it.body() instanceof TransactionRequest.InitProducer);
   }

@@ -15,6 +15,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.replica.CoordinatorRequest;
@@ -104,7 +105,6 @@ class AdministrativeRequestsTest {
             "EndTransaction",
             "Heartbeat",
             "Leave",
-            "CommitInTransaction",
             "JoinGroup",
             "SyncGroup",
             "ClassicHeartbeat",
@@ -113,6 +113,7 @@ class AdministrativeRequestsTest {
             "PatternMatched",
             // These are audited depending on their content, as the tests below show.
             "CommitOffsets",
+            "CommitInTransaction",
             "SessionRequest");
   }
 
@@ -148,6 +149,24 @@ class AdministrativeRequestsTest {
 
     assertThat(lines.list).filteredOn(it -> it.toString().contains("guest")).hasSize(10);
     assertThat(lines.list).filteredOn(it -> it.toString().contains("operator")).hasSize(12);
+  }
+
+  @Test
+  void every_commit_that_needs_no_membership_is_audited() {
+    var producer = new TransactionalProducer("transfers", 1, (short) 0, false);
+    var commits =
+        List.of(
+            GroupRequest.CommitOffsets.ofKafka("anonymous", "", -1, List.of()),
+            GroupRequest.CommitOffsets.ofKafka("invented", "nobody", -1, List.of()),
+            GroupRequest.CommitOffsets.first("initial", List.of()),
+            GroupRequest.CommitOffsets.ofKafka("ordinary", "member", 1, List.of()));
+
+    for (var commit : commits) {
+      passes(GUEST, commit);
+      passes(GUEST, new GroupRequest.CommitInTransaction(commit, producer));
+    }
+
+    assertThat(lines.list).hasSize(6).noneMatch(it -> it.toString().contains("ordinary"));
   }
 
   @Test
