@@ -178,15 +178,20 @@ public record ClusterLineage(List<Member> members) {
             .orElse(null);
   }
 
-  private UUID runningAt(long timeMs, Member member) {
-    UUID parent = member.origin().parent();
-    if (!member.origin().exists() || timeMs >= member.origin().sinceMs()) {
-      return member.id();
+  private UUID runningAt(long timeMs, Member head) {
+    Map<UUID, RestoreOrigin> origins = new LinkedHashMap<>();
+    members.forEach(member -> origins.put(member.id(), member.origin()));
+    UUID cluster = head.id();
+    // The origins come from the store, so they may form a cycle or a very long chain.
+    for (int steps = 0; steps <= members.size(); steps++) {
+      RestoreOrigin origin = origins.getOrDefault(cluster, RestoreOrigin.NONE);
+      if (!origin.exists() || timeMs >= origin.sinceMs()) {
+        return cluster;
+      }
+      cluster = origin.parent();
     }
-    return members.stream()
-        .filter(it -> it.id().equals(parent))
-        .findAny()
-        .map(it -> runningAt(timeMs, it))
-        .orElse(parent);
+    throw new IllegalArgumentException(
+        "the backups of cluster %s are damaged, because they name the cluster as its own ancestor. Choose an intact cluster with tidemark.restore.cluster"
+            .formatted(cluster));
   }
 }

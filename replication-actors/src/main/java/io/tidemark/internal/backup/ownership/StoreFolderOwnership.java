@@ -66,6 +66,12 @@ public final class StoreFolderOwnership {
 
   private static final long MAX_DELETION_PAUSE_MS = 86_400_000;
 
+  /**
+   * Backup IDs count milliseconds, so a higher ID in the store is forged. Continuing after it could
+   * overflow the 18 digits in the names of tokens and manifests, which would stop backups for good.
+   */
+  private static final long MAX_PLAUSIBLE_ID = 1_000_000_000_000_000L;
+
   private final BackupPort port;
   private final BackupSettings settings;
   private final BackupHealth health;
@@ -248,7 +254,12 @@ public final class StoreFolderOwnership {
     UUID cluster = port.image().clusterId();
     FencingToken top = found.top();
     port.offload(
-        catalogs -> catalogs.at("").list(cluster).stream().mapToLong(Backup::id).max().orElse(0),
+        catalogs ->
+            catalogs.at("").list(cluster).stream()
+                .mapToLong(Backup::id)
+                .filter(id -> id <= MAX_PLAUSIBLE_ID)
+                .max()
+                .orElse(0),
         lastId -> {
           long above = Math.max(lastId, top == null ? 0 : top.number());
           FencingToken first = new FencingToken(Math.max(above + 1, stopwatch()), port.process());

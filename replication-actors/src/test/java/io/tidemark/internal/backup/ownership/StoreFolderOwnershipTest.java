@@ -147,6 +147,21 @@ class StoreFolderOwnershipTest {
   }
 
   @Test
+  void a_forged_backup_id_does_not_stop_backups_after_it_is_removed() {
+    String folder = production.image.clusterId() + "/";
+    String forged = folder + "cuts/999999999999999999-1";
+    store.put(forged, List.of());
+    store.list(folder + "writer/", "", Integer.MAX_VALUE).forEach(store::delete);
+    run(10_000, production);
+
+    store.delete(forged);
+    List<Backup> before = production.backups();
+    run(30_000, production);
+
+    assertFalse(before.containsAll(production.backups()));
+  }
+
+  @Test
   void a_new_controller_in_a_running_cluster_does_not_wait() {
     int before = production.backups().size();
     production.newController();
