@@ -72,7 +72,7 @@ public class InSyncReplicas implements CommitRule {
   /**
    * Applies newer metadata. It settles all proposals, because the controller rejects older ones.
    */
-  public void adopt(PartitionView newer) {
+  public final void adopt(PartitionView newer) {
     view = newer;
     committedIsr = new LinkedHashSet<>(newer.state().isr());
     maximalIsr.clear();
