@@ -2,7 +2,7 @@ package io.tidemark.machine.internal.codec.schema;
 
 import java.util.function.UnaryOperator;
 
-/** One step of a {@code Migration}, which describes them. */
+/** One step of a {@code SchemaChange}, whose methods describe the kinds of steps. */
 public sealed interface SchemaChangeStep {
   /** The first version that has it. */
   int version();
