@@ -125,7 +125,9 @@ public record BackupCatalog(ObjectStore store) {
     }
     try {
       return BackupManifest.decode(bytes);
-    } catch (NewerFormatException | UnsupportedFeatureLevelException e) {
+    } catch (NewerFormatException
+        | OlderBackupFormatException
+        | UnsupportedFeatureLevelException e) {
       throw e;
     } catch (RuntimeException e) {
       // Anybody can compute a checksum, so a manifest with a correct one may still be malformed.

@@ -127,15 +127,21 @@ public record BackupManifest(
   /** Returns null when the checksum is wrong. */
   static BackupManifest decode(ByteBuffer object) {
     ByteBuffer in = object.slice();
-    if (in.remaining() < Integer.BYTES + HEAD_BYTES || in.getInt() != checksumOf(in)) {
+    if (in.remaining() < Integer.BYTES + HEAD_BYTES) {
+      return null;
+    }
+    int checksum = in.getInt();
+    if (checksum != checksumOf(in)) {
+      // Earlier builds left the last four bytes out. Do not report their backups as damaged.
+      if (checksum == checksumOf(in.slice(0, in.limit() - Integer.BYTES))) {
+        throw new OlderBackupFormatException("an older kind of checksum");
+      }
       return null;
     }
     byte version = in.get();
     NewerFormatException.check("backup", version, VERSION);
     if (version < VERSION) {
-      throw new IllegalArgumentException(
-          "the backup has format version %s, from a build before the first release. This version of Tidemark needs version %s. Restore it with the build that wrote it"
-              .formatted(version, VERSION));
+      throw new OlderBackupFormatException("format version " + version);
     }
     Backup backup = new Backup(uuid(in), in.getLong(), in.getLong());
     ByteBuffer snapshot = bytes(in);

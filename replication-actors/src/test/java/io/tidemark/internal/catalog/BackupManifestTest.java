@@ -1,39 +1,46 @@
 package io.tidemark.internal.catalog;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.Backup;
+import io.tidemark.common.Compression;
 import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.archive.store.ObjectStores;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataRecordCodec;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.PartitionState;
+import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BackupManifestTest {
   private static final Backup BACKUP = new Backup(new UUID(1, 1), 1, 1);
 
-  @Test
-  void a_backup_in_an_older_format_is_refused() {
-    ByteBuffer older =
-        new BackupManifest(new Backup(new UUID(1, 1), 1, 1), MetadataImage.EMPTY, Map.of())
-            .encode();
-    older.put(4, (byte) 1).putInt(0, Crc32cCombiner.of(older, 4, older.limit()));
+  @ParameterizedTest
+  @CsvSource({"1, 0, format version 1", "4, 4, an older kind of checksum"})
+  void a_backup_of_an_older_build_is_refused_but_not_called_damaged(
+      byte version, int uncheckedBytes, String difference) {
+    MemoryStore store = new MemoryStore();
+    BackupCatalog catalog = new BackupCatalog(store);
+    ByteBuffer older = ByteBuffer.wrap(store.bytesOf(writeEmptyBackup(catalog)));
+    older.put(4, version).putInt(0, Crc32cCombiner.of(older, 4, older.limit() - uncheckedBytes));
 
-    String message =
-        assertThrows(IllegalArgumentException.class, () -> BackupManifest.decode(older))
-            .getMessage();
-
-    assertTrue(message.contains("format version 1, from a build before"), message);
+    assertThatThrownBy(() -> catalog.read(BACKUP))
+        .hasMessageContainingAll(difference, "Restore it with the build that wrote it")
+        .hasMessageNotContaining("damaged");
   }
 
   private static String writeEmptyBackup(BackupCatalog catalog) {
@@ -61,5 +68,44 @@ class BackupManifestTest {
     assertThatThrownBy(() -> catalog.read(BACKUP)).hasMessageContaining("wrong checksum");
     stored.putInt(0, Crc32cCombiner.of(stored, 4, stored.limit()));
     assertThatThrownBy(() -> catalog.read(BACKUP)).hasMessageContaining("damaged: it is malformed");
+  }
+
+  @Test
+  void compressed_metadata_is_damage() {
+    BackupCatalog catalog = catalogWithOnePartition(Compression.GZIP, 0);
+
+    assertThatThrownBy(() -> catalog.read(BACKUP))
+        .hasMessageContainingAll("is damaged", "its metadata is compressed");
+  }
+
+  @Test
+  void a_gap_in_the_partition_numbers_is_damage() {
+    BackupCatalog catalog = catalogWithOnePartition(Compression.NONE, 1_000);
+
+    assertThatThrownBy(() -> catalog.read(BACKUP))
+        .hasMessageContainingAll("is damaged", "where partition 0 is expected");
+  }
+
+  /** Replaces the metadata of an empty backup, and corrects the checksum. */
+  private static BackupCatalog catalogWithOnePartition(Compression compression, int partition) {
+    UUID topic = new UUID(2, 2);
+    var state = new PartitionState(List.of(1), List.of(1), List.of(), 1, 0, 0, false);
+    var batch = new RecordBatchBuilder(compression, 256);
+    for (MetadataRecord record :
+        List.of(
+            new MetadataRecord.TopicCreated("orders", topic, Map.of()),
+            new MetadataRecord.PartitionChanged(new PartitionId(topic, partition), state))) {
+      batch.append(0, null, ByteBuffer.wrap(MetadataRecordCodec.encode(record)), List.of());
+    }
+    ByteBuffer metadata = batch.build(0, -1);
+    BackupCatalog catalog = new BackupCatalog(new MemoryStore());
+    String name = writeEmptyBackup(catalog);
+    int headerBytes = 37;
+    ByteBuffer forged = ByteBuffer.allocate(1_024).put(catalog.store().get(name, 0, headerBytes));
+    forged.putInt(metadata.remaining()).put(metadata).putInt(0).flip();
+    catalog
+        .store()
+        .put(name, List.of(forged.putInt(0, Crc32cCombiner.of(forged, 4, forged.limit()))));
+    return catalog;
   }
 }
