@@ -20,14 +20,20 @@ public final class BoundedListing {
   private final String folder;
   private final String after;
   private final int limit;
+  private final int maxBytes;
   private long bytes;
 
   /** Takes the arguments of {@link ObjectStore#list}. */
   public BoundedListing(ObjectStore store, String folder, String after, int limit) {
+    this(store, folder, after, limit, StoreLimits.MAX_METADATA_BYTES);
+  }
+
+  BoundedListing(ObjectStore store, String folder, String after, int limit, int maxBytes) {
     this.store = store;
     this.folder = folder;
     this.after = after;
     this.limit = limit;
+    this.maxBytes = maxBytes;
   }
 
   public void add(String name) {
@@ -41,7 +47,7 @@ public final class BoundedListing {
     if (names.size() > limit) {
       bytes -= OVERHEAD_BYTES + names.pollLast().length();
     }
-    if (bytes > StoreLimits.MAX_METADATA_BYTES) {
+    if (bytes > maxBytes) {
       throw new ObjectStoreException(
           "cannot list %s: it has at least %s entries, which is too many for this node. Remove what Tidemark has not written, or give the node a larger heap"
               .formatted(store.urlOf(folder), names.size()),

@@ -97,7 +97,7 @@ public final class FetchResponder {
                     find.token(),
                     failure == null
                         ? find.checked(find.answerWith(found), log.state())
-                        : readFailed(find, failure)),
+                        : searchFailed(find, failure)),
                 false,
                 failure));
   }
@@ -153,7 +153,7 @@ public final class FetchResponder {
     return ErrorCode.KAFKA_STORAGE_ERROR;
   }
 
-  private ListOffsetsResponse readFailed(ReplicaEffect.FindAndAnswer find, Throwable failure) {
+  ListOffsetsResponse searchFailed(ReplicaEffect.FindAndAnswer find, Throwable failure) {
     if (mayLogFailure()) {
       LOG.error(
           "cannot search {} on broker {} for time {}; readers retry",
