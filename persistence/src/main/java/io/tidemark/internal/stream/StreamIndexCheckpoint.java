@@ -49,6 +49,11 @@ public record StreamIndexCheckpoint(StreamIndex index, byte[] rest) {
    * @throws IOException also when it is damaged, or has another version
    */
   public static StreamIndexCheckpoint read(InputStream from, long bytes) throws IOException {
+    return read(from, bytes, Runtime.getRuntime().maxMemory());
+  }
+
+  static StreamIndexCheckpoint read(InputStream from, long bytes, long heapBytes)
+      throws IOException {
     CheckedInputStream checked = new CheckedInputStream(from, new CRC32C());
     DataInputStream in = new DataInputStream(checked);
     int version = in.readInt();
@@ -65,8 +70,13 @@ public record StreamIndexCheckpoint(StreamIndex index, byte[] rest) {
       throw new IOException("its header does not fit its size of %s bytes".formatted(bytes));
     }
     // The checksum comes last, so it cannot prevent these allocations.
-    if (bytes > Runtime.getRuntime().maxMemory() / 3) {
+    if (bytes > heapBytes / 3) {
       throw new IOException("its %s bytes exceed a third of the heap".formatted(bytes));
+    }
+    // Unlike the table, this part is decoded into objects that can be twenty times as large.
+    if (restBytes > heapBytes / 64) {
+      throw new IOException(
+          "its %s bytes outside the index exceed 1/64 of the heap".formatted(restBytes));
     }
     byte[] rest = in.readNBytes(restBytes);
     long[] table = new long[words];

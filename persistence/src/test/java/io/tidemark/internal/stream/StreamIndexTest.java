@@ -1,6 +1,7 @@
 package io.tidemark.internal.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -15,6 +16,8 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class StreamIndexTest {
   private static final long SEED = Long.getLong("tidemark.index.seed", System.nanoTime());
@@ -93,5 +96,17 @@ class StreamIndexTest {
         bytesOf(new StreamIndexCheckpoint(new StreamIndex(index.salt(), full, 1), new byte[0]));
 
     assertThrows(IOException.class, () -> read(bytes));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2000, a third of the heap", "63000, 1/64 of the heap"})
+  void a_checkpoint_that_is_too_large_is_rejected_after_its_header(long heapBytes, String reason)
+      throws IOException {
+    byte[] bytes = bytesOf(new StreamIndexCheckpoint(index, new byte[1_000]));
+    var header = new ByteArrayInputStream(bytes, 0, 32);
+
+    assertThatThrownBy(() -> StreamIndexCheckpoint.read(header, bytes.length, heapBytes))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining(reason);
   }
 }

@@ -20,6 +20,7 @@ import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.RecordReader;
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,11 +104,25 @@ final class LogApplier implements ReplicatedStateContext {
     imageChanged();
     this.state = create.apply(this);
     this.guarded = new StateExceptionGuard(state, this::fault);
-    ByteBuffer checkpoint = state.restored();
-    if (checkpoint != null) {
-      applied = runtime.restore(checkpoint);
-      leastRemovedBelow = 0;
-      isUnverifiedCheckpoint = true;
+    restoreCheckpoint();
+  }
+
+  private void restoreCheckpoint() {
+    try {
+      ByteBuffer checkpoint = state.restoreCheckpoint();
+      if (checkpoint != null) {
+        applied = runtime.restore(checkpoint);
+        leastRemovedBelow = 0;
+        isUnverifiedCheckpoint = true;
+      }
+    } catch (RuntimeException e) {
+      // A checkpoint is only a cache. Part of it may have been loaded, so the state is replaced.
+      String reason =
+          e instanceof NewerFormatException
+              ? "its checkpoint is from a later release"
+              : "its checkpoint is damaged";
+      warn("%s, so it reads the whole log instead: %.300s".formatted(reason, e));
+      discard(reason);
     }
   }
 

@@ -39,6 +39,20 @@ record ReplicatedSession(long id, long secret, long acknowledged, List<Replies> 
       return new Replies(offset, LengthPrefixedList.copyOf(value));
     }
 
+    /** Throws if a length or the count is wrong, which would otherwise only fail a later retry. */
+    void checkSizes() {
+      int count = all().size();
+      if (count != value.getInt(COUNT_AT)) {
+        throw new IllegalArgumentException(
+            "a session record has %s replies instead of %s"
+                .formatted(count, value.getInt(COUNT_AT)));
+      }
+    }
+
+    private List<ByteBuffer> all() {
+      return LengthPrefixedList.split(value.duplicate().position(HEADER_BYTES));
+    }
+
     long first() {
       return value.getLong(FIRST_AT);
     }
@@ -89,8 +103,7 @@ record ReplicatedSession(long id, long secret, long acknowledged, List<Replies> 
     for (Replies each : kept) {
       long from = first + found.size();
       if (each.first() <= from && from < Math.min(end, each.next())) {
-        List<ByteBuffer> all =
-            LengthPrefixedList.split(each.value().duplicate().position(HEADER_BYTES));
+        List<ByteBuffer> all = each.all();
         found.addAll(
             all.subList(
                 (int) (from - each.first()), (int) (Math.min(end, each.next()) - each.first())));

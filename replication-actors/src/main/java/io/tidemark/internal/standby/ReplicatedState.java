@@ -130,11 +130,13 @@ public interface ReplicatedState {
   }
 
   /**
-   * For a state that begins from a checkpoint: the bytes of {@link
-   * ReplicatedStateContext#checkpoint} that were stored with it. Null to begin at the start of the
-   * log. Called once, first.
+   * Loads the state's checkpoint, if it has one. This is called once, before any other method. If
+   * it throws, the checkpoint is reported as damaged, and a new state is built from the log.
+   *
+   * @return the bytes of {@link ReplicatedStateContext#checkpoint} that were stored with the
+   *     checkpoint, or null to begin at the start of the log
    */
-  default ByteBuffer restored() {
+  default ByteBuffer restoreCheckpoint() {
     return null;
   }
 

@@ -122,11 +122,14 @@ public final class StandbyRuntimeRecords {
     return out.flip();
   }
 
-  /** Returns the checkpoint's offset. */
+  /** Returns the checkpoint's offset, or throws if the checkpoint is malformed. */
   long restore(ByteBuffer checkpoint) {
     ByteBuffer in = checkpoint.duplicate();
     NewerFormatException.check("checkpoint of sessions", in.get(), CHECKPOINT_VERSION);
     long applied = in.getLong();
+    if (applied < 0) {
+      throw new IllegalArgumentException("the offset %s is negative".formatted(applied));
+    }
     timestamp = in.getLong();
     version = in.getInt();
     uncleanEpoch = in.getInt();
@@ -135,7 +138,9 @@ public final class StandbyRuntimeRecords {
       long id = in.getLong();
       long offset = in.getLong();
       int length = in.getInt();
-      add(id, offset, in.slice(in.position(), length));
+      ByteBuffer value = in.slice(in.position(), length);
+      add(id, offset, value);
+      new ReplicatedSession.Replies(offset, value).checkSizes();
       in.position(in.position() + length);
     }
     return applied;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -26,6 +27,8 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** When a follower's state no longer fits its log. The simulator checks all other rules. */
 class StandbyTest {
@@ -41,7 +44,10 @@ class StandbyTest {
     }
 
     @Override
-    public ByteBuffer restored() {
+    public ByteBuffer restoreCheckpoint() {
+      if (isOwnPartMalformed && !host.isReload()) {
+        throw new IllegalArgumentException("the bytes end inside a number");
+      }
       return host.isReload() ? null : checkpoint;
     }
 
@@ -76,6 +82,8 @@ class StandbyTest {
 
   private final List<ReplicatedStateContext> hosts = new ArrayList<>();
   private final List<Runnable> slowQueries = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
+  private boolean isOwnPartMalformed;
   private ByteBuffer checkpoint;
   private MetadataImage image = MetadataImage.EMPTY;
   private Standby standby;
@@ -101,6 +109,9 @@ class StandbyTest {
   private void take(List<CoordinatorRuntimeEffect> effects) {
     for (CoordinatorRuntimeEffect effect : effects) {
       fetch = effect instanceof CoordinatorRuntimeEffect.Send send ? send : fetch;
+      if (effect instanceof CoordinatorRuntimeEffect.Report report && report.warning()) {
+        warnings.add(report.message());
+      }
     }
   }
 
@@ -233,5 +244,48 @@ class StandbyTest {
     fetched(2, 4, new FetchResponse.Cleaned(4, 1, 3, 4));
 
     assertEquals(0, fetchOffset());
+  }
+
+  @Test
+  void it_ignores_a_checkpoint_that_the_state_cannot_decode() {
+    checkpoint = host().checkpoint();
+    isOwnPartMalformed = true;
+
+    assertRestartReportsDamageAndReadsWholeLog();
+  }
+
+  @Test
+  void it_ignores_a_truncated_checkpoint() {
+    checkpoint = host().checkpoint().limit(20);
+
+    assertRestartReportsDamageAndReadsWholeLog();
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "negative offset, 1, -1",
+    "negative record length, 53, -1",
+    "huge record length, 53, 2147483647",
+    "wrong count of replies, 82, 2",
+    "huge reply length, 86, 2147483647"
+  })
+  void it_ignores_a_checkpoint_with_a_wrong_number(String damage, int position, int value) {
+    var records = new StandbyRuntimeRecords();
+    var replies = ReplicatedSession.Replies.of(1, 7, 0, 0, List.of(ByteBuffer.allocate(3)));
+    records.sessions.put(1L, ReplicatedSession.after(null, 1, replies));
+    assertEquals(
+        2, new StandbyRuntimeRecords().restore(records.checkpoint(2)), "without the " + damage);
+    checkpoint = records.checkpoint(2).putInt(position, value);
+
+    assertRestartReportsDamageAndReadsWholeLog();
+  }
+
+  private void assertRestartReportsDamageAndReadsWholeLog() {
+    start();
+    elected(0, List.of(1, 2));
+
+    assertEquals(0, fetchOffset());
+    assertTrue(host().isReload());
+    assertThat(warnings).singleElement().asString().contains("its checkpoint is damaged");
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.cluster.internal.journal;
 
 import static io.tidemark.cluster.internal.journal.JournalCommand.ANY;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.cluster.internal.journal.state.JournalState;
@@ -16,11 +17,17 @@ import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.stream.StreamIndex;
+import io.tidemark.internal.stream.StreamIndexCheckpoint;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class JournalLimitsTest {
   private final MemoryBudget memory = new MemoryBudget(16 << 20);
@@ -93,5 +100,36 @@ class JournalLimitsTest {
     state.timePassed();
 
     assertEquals(0.75, memory.usedRatio(CapacityLimit.OUTBOXES));
+  }
+
+  /**
+   * The fields are the runtime's part, compaction limits, purges, epochs, tags and the last offset.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "-1, length -1",
+    "0 2000000000, length 2000000000",
+    "0 0 2000000000, length 2000000000",
+    "0 0 0 2 5 5 4 4, not increasing",
+    "0 0 0 0 4097, value 4097",
+    "0 0 0 0 1 7 0 1 0 1 0, value 0",
+    "0 0 0 0 1 7 128 32769, value 32769",
+    "0 0 0 0 1 7 128 1 9 8 0, value 8",
+    "0 0 0 0 0, end inside a number",
+    "0 0 0 0 0 0 0, after the last field"
+  })
+  void a_malformed_checkpoint_fails_its_restore_but_not_the_constructor(
+      String fields, String reason) {
+    FieldWriter rest = new FieldWriter();
+    Arrays.stream(fields.split(" ")).mapToLong(Long::parseLong).forEach(rest::number);
+    UUID salt = new UUID(1, 1);
+    var checkpoint = new StreamIndexCheckpoint(new StreamIndex(salt), rest.toArray());
+
+    var restarted =
+        new JournalState(
+            runtime(ReplicatedStateContext.class),
+            new JournalState.Setup(salt, checkpoint, it -> {}, 0));
+
+    assertThatThrownBy(restarted::restoreCheckpoint).hasMessageContaining(reason);
   }
 }

@@ -88,6 +88,7 @@ final class ModelPartition implements ScanPort {
     state =
         new JournalState(
             host, new JournalState.Setup(id.topicId(), checkpoint, it -> checkpoint = it, 0));
+    state.restoreCheckpoint();
   }
 
   void restartFromCheckpoint() {

@@ -40,7 +40,8 @@ public final class LeaderEpochs {
       Entry before = entries.get(i - 1);
       Entry entry = entries.get(i);
       if (entry.epoch() <= before.epoch() || entry.startOffset() <= before.startOffset()) {
-        throw new IllegalArgumentException("leader epochs not increasing: " + entries);
+        throw new IllegalArgumentException(
+            "leader epochs not increasing: " + List.of(before, entry));
       }
     }
     return new LeaderEpochs(List.copyOf(entries));

@@ -95,7 +95,7 @@ public final class JournalState implements ReplicatedState {
   private final ScanExecutor scans;
   private final MemoryAccount indexMemory;
   private final MemoryAccount copyMemory;
-  private ByteBuffer restored;
+  private ByteBuffer unreadCheckpoint;
   private ReplicatedStateLog log;
   private long bytesSinceCheckpoint;
 
@@ -111,18 +111,24 @@ public final class JournalState implements ReplicatedState {
     this.copyMemory = host.memory(MemoryCategory.COMPACTION);
     indexMemory.set(index.bytes());
     this.scans = new ScanExecutor(host, index, purges);
-    if (checkpoint != null) {
-      FieldReader in = new FieldReader(ByteBuffer.wrap(checkpoint.rest()));
-      restored = in.bytes();
-      in.list(it -> compactionLimits.put(it.text(), it.number()));
-      purges.read(in);
-      scans.read(in);
-    }
+    this.unreadCheckpoint = checkpoint == null ? null : ByteBuffer.wrap(checkpoint.rest());
   }
 
   @Override
-  public ByteBuffer restored() {
-    return restored;
+  public ByteBuffer restoreCheckpoint() {
+    if (unreadCheckpoint == null) {
+      return null;
+    }
+    FieldReader in = new FieldReader(unreadCheckpoint);
+    unreadCheckpoint = null;
+    ByteBuffer runtimePart = in.bytes();
+    in.list(it -> compactionLimits.put(it.text(), it.number()));
+    purges.read(in);
+    scans.read(in);
+    if (in.rest().hasRemaining()) {
+      throw new IllegalArgumentException("there are bytes after the last field");
+    }
+    return runtimePart;
   }
 
   @Override

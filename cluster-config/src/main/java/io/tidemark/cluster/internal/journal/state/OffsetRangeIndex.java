@@ -88,14 +88,28 @@ final class OffsetRangeIndex {
   }
 
   void read(FieldReader in) {
-    for (long left = in.number(); left > 0; left--) {
+    for (long left = readBetween(in, 0, 2L * MAX_TERMS); left > 0; left--) {
       Ranges own = new Ranges();
       terms.put(in.number(), own);
-      own.gap = in.number();
-      for (long count = in.number(); count > 0; count--) {
-        ranges += own.add(in.number(), in.number());
+      // With a gap of zero, shrink() would never merge a range and would loop forever.
+      own.gap = readBetween(in, LEAST_GAP, Long.MAX_VALUE);
+      long end = 0;
+      for (long count = readBetween(in, 0, MAX_RANGES - ranges); count > 0; count--) {
+        long start = readBetween(in, end, Long.MAX_VALUE - 1);
+        end = readBetween(in, start + 1, Long.MAX_VALUE);
+        ranges += own.add(start, end);
       }
     }
+  }
+
+  private static long readBetween(FieldReader in, long min, long max) {
+    long value = in.number();
+    if (value < min || value > max) {
+      throw new IllegalArgumentException(
+          "the index of tags has the value %s where %s to %s is expected"
+              .formatted(value, min, max));
+    }
+    return value;
   }
 
   private static final class Ranges {
