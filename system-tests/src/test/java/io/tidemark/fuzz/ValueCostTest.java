@@ -17,17 +17,20 @@ import io.tidemark.machine.internal.core.model.UnreadablePayloadException;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Fuzzes the values inside commands, queries and messages, which share one codec. Each value must
@@ -175,16 +178,21 @@ class ValueCostTest {
         .contains("nested");
   }
 
-  @Test
-  void a_retried_command_with_another_order_is_compared_in_linear_time() {
-    List<List<Integer>> equalSums =
-        new ArrayList<>(IntStream.range(0, ELEMENTS).mapToObj(i -> List.of(i, -i)).toList());
-    Set<?> first = new LinkedHashSet<>(equalSums);
-    Collections.shuffle(equalSums, random);
-    Set<?> second = new LinkedHashSet<>(equalSums);
+  /** The first factor makes the sums of the lists collide, and the second their hash codes. */
+  @ParameterizedTest
+  @ValueSource(ints = {-1, -31})
+  void a_retried_command_with_another_order_is_compared_in_linear_time(int factor) {
+    Comparator<List<Integer>> ascending = Comparator.comparing(it -> it.get(0));
+    List<Integer> ranks = new ArrayList<>(IntStream.range(0, ELEMENTS).boxed().toList());
+    Collections.shuffle(ranks, random);
+    // Filling hash sets with these lists would itself take quadratic time.
+    Set<List<Integer>> first = new TreeSet<>(ascending);
+    Set<List<Integer>> second = new TreeSet<>(Comparator.comparing(it -> ranks.get(it.get(0))));
+    ranks.forEach(i -> first.add(List.of(i, factor * i)));
+    second.addAll(first);
 
     assertLinear(
-        "lists with equal sums",
+        "colliding lists",
         15L * ELEMENTS,
         () -> assertThat(StructuralEquality.sameInAnyOrder(first, second)).isTrue());
   }

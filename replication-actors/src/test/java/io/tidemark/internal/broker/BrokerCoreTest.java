@@ -393,4 +393,22 @@ class BrokerCoreTest {
 
     assertEquals(1, asked(ReportReplicas.class).size());
   }
+
+  @Test
+  void a_broker_reports_that_the_cluster_cannot_grow_yet_and_does_not_give_up() {
+    BrokerCore joining =
+        new BrokerCore(
+            new BrokerCore.Setup(
+                registration, List.of(), List.of(), 1, 5_000, () -> new UUID(5, 5)));
+    var ask =
+        (BrokerEffect.AskController)
+            joining.on(new BrokerInput.ControllerMoved(1, true), now).get(0);
+    var refusal =
+        new ControllerResponse.Failed(ErrorCode.INCONSISTENT_VOTER_SET, "it cannot grow yet");
+
+    assertThat(joining.on(new BrokerInput.ControllerAnswered(ask.requestId(), refusal), now))
+        .contains(
+            new BrokerEffect.Report(true, "the controller rejects this broker: it cannot grow yet"))
+        .noneMatch(BrokerEffect.RegistrationRejected.class::isInstance);
+  }
 }

@@ -98,7 +98,7 @@ public final class Leaders implements ExternalCallAttempts.Port {
     change(new MetadataRecord.TopicDeleted(any.id.topicId()));
   }
 
-  void setSideEffectsPaused(boolean isOn) {
+  public void setSideEffectsPaused(boolean isOn) {
     change(
         new MetadataRecord.OriginChanged(
             RestoreOrigin.NONE.with(RestoreOrigin.NONE.order(), isOn)));
