@@ -130,6 +130,9 @@ class ArchiveFormatTest {
             () -> folder.copyTo(object.name(), folder),
             () -> folder.get(object.name(), 0, Integer.MAX_VALUE))
         .forEach(read -> assertThatThrownBy(read::run).hasMessageContaining("is damaged"));
+    // S3 copies without a read, so the general limit on reads does not protect a copy.
+    assertThatThrownBy(() -> folder.copyTo(object.name(), folder))
+        .hasMessageContaining("larger than its name and its trailer allow");
   }
 
   private ArchivedObject reopenedWith(int rangeBytes, int abortedTransactions) {
