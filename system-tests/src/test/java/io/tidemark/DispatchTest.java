@@ -164,7 +164,7 @@ class DispatchTest {
               "ControllerReplicaCore ControllerRequest",
               "the controller decides the others",
               "AlterAcls AlterPartition AlterPartitions AlterPartitionReassignment AlterTopicConfigs"
-                  + " BrokerDied ConfirmSession CreateInternalTopic CreatePartitions CreateTopic"
+                  + " BrokerDied ConfirmForeignEpoch ConfirmSession CreateInternalTopic CreatePartitions CreateTopic"
                   + " DeleteTopic DescribeTopicConfigs DrainBroker ElectLeader Heartbeat"
                   + " InitProducerId ListAcls RegisterBroker ReportReplicas RevokeLease"
                   + " DescribeBackups FinishRestore RaiseLevel ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic HostState RemoveMachineType"),
@@ -172,7 +172,7 @@ class DispatchTest {
               "StateTopicGuard ControllerRequest",
               "the others are no topic requests, or concern only replicas",
               "ActivateBroker AddVoter AlterAcls AlterPartition AlterPartitionReassignment"
-                  + " AlterPartitions AlterSettings BrokerDied ConfirmSession CreateInternalTopic"
+                  + " AlterPartitions AlterSettings BrokerDied ConfirmForeignEpoch ConfirmSession CreateInternalTopic"
                   + " DescribeBackups DescribeQuorum DescribeTopicConfigs DrainBroker ElectLeader"
                   + " FinishRestore Heartbeat HostState InitProducerId ListAcls RaiseLevel"
                   + " RegisterBroker RemoveMachineType RemoveVoter ReportDisk ReportReplicas"
@@ -188,7 +188,7 @@ class DispatchTest {
           new Exemption(
               "ReaderActor Command",
               "they are no calls; each has its own handler",
-              "Answered Close Described Tick"),
+              "Answered Close Described EpochChecked Tick"),
           new Exemption(
               "ReaderCore ReplicaResponse",
               "refused: readers do not ask for them",

@@ -17,12 +17,15 @@ import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmForeignEpoch;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.text.EscapingLogger;
+import io.tidemark.internal.wire.BrokerMessage.AskController;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.internal.wire.ReplicaMessage;
+import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -74,6 +77,8 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private record Answered(ReplicaMessage.Reply reply) implements Command {}
 
+  private record EpochChecked(ControllerAnswered answer) implements Command {}
+
   private record Tick() implements Command {}
 
   /**
@@ -95,6 +100,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private final ActorRef<TopicDescribed> descriptions;
   private final ActorRef<ReplicaMessage.Reply> answers;
+  private final ActorRef<ControllerAnswered> epochChecks;
   private final long origin = System.nanoTime();
   private Map<Integer, String> brokers = Map.of();
 
@@ -120,6 +126,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
     this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
     this.answers = context.messageAdapter(ReplicaMessage.Reply.class, Answered::new);
+    this.epochChecks = context.messageAdapter(ControllerAnswered.class, EpochChecked::new);
   }
 
   /**
@@ -160,6 +167,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
         .onMessage(Call.class, this::onCall)
         .onMessage(Answered.class, this::onAnswered)
         .onMessage(Described.class, this::onDescribed)
+        .onMessage(EpochChecked.class, this::onEpochChecked)
         .onMessage(Tick.class, this::onTick)
         .onMessage(Close.class, close -> Behaviors.stopped())
         .onSignal(PostStop.class, this::onPostStop)
@@ -195,6 +203,11 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   private Behavior<Command> onAnswered(Answered answered) {
     ReplicaMessage.Reply reply = answered.reply();
     return perform(core.answered(reply.requestId(), reply.response(), now()));
+  }
+
+  private Behavior<Command> onEpochChecked(EpochChecked checked) {
+    ControllerAnswered answer = checked.answer();
+    return perform(core.controllerAnswered(answer.requestId(), answer.response().error(), now()));
   }
 
   private Behavior<Command> onDescribed(Described described) {
@@ -269,7 +282,9 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       nodes.describeShared(topic, descriptions);
     } else if (effect instanceof ReaderEffect.AskTopic) {
       nodes.describe(topic, descriptions);
-
+    } else if (effect instanceof ReaderEffect.AskController ask) {
+      var request = new ConfirmForeignEpoch(topic, ask.partition(), ask.leaderEpoch());
+      nodes.sendToAny(new AskController(ask.requestId(), request, epochChecks));
     } else if (effect instanceof ReaderEffect.Deliver deliver) {
       ((Read) calls.remove().call())
           .result()

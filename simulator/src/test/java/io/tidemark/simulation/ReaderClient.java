@@ -6,6 +6,7 @@ import io.tidemark.client.internal.core.consumer.ReaderCore;
 import io.tidemark.client.internal.core.consumer.ReaderEffect;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmForeignEpoch;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
@@ -120,6 +121,14 @@ final class ReaderClient {
                     described.topicId(), described.partitions().get(partition), sim.now)));
   }
 
+  private void askController(ReaderEffect.AskController ask) {
+    ReaderCore requesting = core;
+    clients.askController(
+        new ConfirmForeignEpoch(topic, ask.partition(), ask.leaderEpoch()),
+        response ->
+            perform(requesting.controllerAnswered(ask.requestId(), response.error(), sim.now)));
+  }
+
   private void delivered(FetchResponse response) {
     PartitionId id = new PartitionId(clients.topicId(topic), partition);
     for (RecordBatch batch : RecordBatches.list(response.records())) {
@@ -213,6 +222,8 @@ final class ReaderClient {
         send(send);
       } else if (effect instanceof ReaderEffect.AskTopic) {
         askTopic();
+      } else if (effect instanceof ReaderEffect.AskController ask) {
+        askController(ask);
       } else if (effect instanceof ReaderEffect.Deliver deliver) {
         delivered(deliver.response());
       } else if (effect instanceof ReaderEffect.DeliverOffset deliver) {

@@ -9,6 +9,8 @@ import akka.stream.javadsl.Sink;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.ConsumerSettings.OffsetReset;
+import io.tidemark.client.StartPosition;
+import io.tidemark.client.Subscription;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.common.ErrorCode;
@@ -26,14 +28,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Groups whose offsets were copied from a cluster with higher leader epochs. */
+/** Consumers whose offsets were copied from a cluster with higher leader epochs. */
 @Tag("long")
 class ForeignOffsetTest {
   private static final String TOPIC = "orders";
   private static final int FOREIGN_EPOCH = 99;
 
   @Test
-  void each_group_follows_its_reset_policy_and_commits_afterwards(@TempDir Path dir) {
+  void each_consumer_follows_its_reset_policy_and_groups_commit_afterwards(@TempDir Path dir) {
     try (LocalCluster cluster = new LocalCluster(dir, Map.of())) {
       await(cluster.client().createTopic(TOPIC, 1, 3, Map.of()));
       NumberedRecords records = cluster.records(TOPIC, 1);
@@ -42,7 +44,9 @@ class ForeignOffsetTest {
       var earliest = firstOffsetRead(cluster, OffsetReset.EARLIEST);
       var latest = firstOffsetRead(cluster, OffsetReset.LATEST);
       var failing = firstOffsetRead(cluster, OffsetReset.FAIL);
+      var assigned = firstOffsetReadWithManualAssignment(cluster);
 
+      assertThat(await(assigned)).isZero();
       assertThat(await(earliest)).isZero();
       assertCommitted(cluster, OffsetReset.EARLIEST, 1);
       assertThatThrownBy(() -> await(failing))
@@ -72,6 +76,18 @@ class ForeignOffsetTest {
     return Consumer.committableSource(settings, Subscriptions.topics(TOPIC))
         .take(1)
         .mapAsync(1, it -> it.committableOffset().commit().thenApply(done -> it.record().offset()))
+        .runWith(Sink.head(), cluster.node(1));
+  }
+
+  private static CompletionStage<Long> firstOffsetReadWithManualAssignment(LocalCluster cluster) {
+    var settings =
+        ConsumerSettings.create(cluster.client(), Deserializer.string(), Deserializer.string())
+            .withOffsetReset(OffsetReset.EARLIEST);
+    var assignment =
+        new Subscription.Assignment(
+            Map.of(new TopicPartition(TOPIC, 0), new StartPosition.At(5, FOREIGN_EPOCH)));
+    return Consumer.plainSource(settings, assignment)
+        .map(record -> record.offset())
         .runWith(Sink.head(), cluster.node(1));
   }
 

@@ -87,6 +87,7 @@ class AdministrativeRequestsTest {
         .containsExactlyInAnyOrder(
             // These only read.
             "DescribeTopicConfigs",
+            "ConfirmForeignEpoch",
             "DescribeQuorum",
             "ListAcls",
             "DescribeBackups",

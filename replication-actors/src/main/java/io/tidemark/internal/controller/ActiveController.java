@@ -24,6 +24,7 @@ import io.tidemark.internal.controller.node.BrokerLiveness;
 import io.tidemark.internal.controller.node.BrokerRegistration;
 import io.tidemark.internal.controller.node.BrokerSessions;
 import io.tidemark.internal.controller.node.NodeChanges;
+import io.tidemark.internal.controller.partition.ForeignEpochCheck;
 import io.tidemark.internal.controller.partition.IsrAlteration;
 import io.tidemark.internal.controller.partition.LeaderRebalancer;
 import io.tidemark.internal.controller.partition.OfflineReplicas;
@@ -312,6 +313,9 @@ final class ActiveController {
     }
     if (request instanceof ControllerRequest.DescribeTopicConfigs r) {
       return TopicChanges.configs(r.topic(), changes.image());
+    }
+    if (request instanceof ControllerRequest.ConfirmForeignEpoch r) {
+      return ForeignEpochCheck.confirm(r, changes);
     }
     if (request instanceof ControllerRequest.ElectLeader r) {
       return RequestedElection.elect(r, uncleanElections, changes);

@@ -15,6 +15,7 @@ import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ClockReading;
 import io.tidemark.internal.protocol.controller.ControllerRequest.BrokerDied;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmForeignEpoch;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
@@ -117,6 +118,31 @@ class ControllerCoreTest {
     assertNull(controller.replies.get(token), "a controller that was replaced must not answer");
     controller.commitAll();
     assertEquals(new SessionConfirmed(ErrorCode.NONE, 2_000), controller.replies.get(token));
+  }
+
+  @Test
+  void a_foreign_epoch_is_confirmed_by_a_record_that_the_quorum_commits() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    PartitionId orders = controller.create("orders", 1, Map.of());
+    int next = controller.state(orders).leaderEpoch() + 1;
+    controller.holdCommits();
+    long token = controller.post(new ConfirmForeignEpoch("orders", orders, next));
+    assertNull(controller.replies.get(token), "a controller that was replaced must not answer");
+    controller.commitAll();
+    assertEquals(ErrorCode.NONE, controller.replies.get(token).error());
+  }
+
+  @Test
+  void an_epoch_is_not_confirmed_as_foreign_if_it_was_reached_or_the_topic_does_not_match() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    PartitionId orders = controller.create("orders", 1, Map.of());
+    int epoch = controller.state(orders).leaderEpoch();
+    assertEquals(
+        ErrorCode.INVALID_REQUEST,
+        controller.error(new ConfirmForeignEpoch("orders", orders, epoch)));
+    assertEquals(
+        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+        controller.error(new ConfirmForeignEpoch("other", orders, epoch + 1)));
   }
 
   @Test

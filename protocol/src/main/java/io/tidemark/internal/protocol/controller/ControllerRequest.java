@@ -34,6 +34,9 @@ import java.util.UUID;
   @JsonSubTypes.Type(value = ControllerRequest.Heartbeat.class, name = "heartbeat"),
   @JsonSubTypes.Type(value = ControllerRequest.BrokerDied.class, name = "broker-died"),
   @JsonSubTypes.Type(value = ControllerRequest.ConfirmSession.class, name = "confirm-session"),
+  @JsonSubTypes.Type(
+      value = ControllerRequest.ConfirmForeignEpoch.class,
+      name = "confirm-foreign-epoch"),
   @JsonSubTypes.Type(value = ControllerRequest.RevokeLease.class, name = "revoke-lease"),
   @JsonSubTypes.Type(value = ControllerRequest.ReportReplicas.class, name = "report-replicas"),
   @JsonSubTypes.Type(value = ControllerRequest.StepAside.class, name = "step-aside"),
@@ -443,6 +446,20 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     @Override
     public RequiredPermission access() {
       return RequiredPermission.topic(Operation.ALTER_CONFIGS, topic);
+    }
+  }
+
+  /**
+   * Asks the quorum to confirm that a partition has never reached a leader epoch, which shows that
+   * a reader's position comes from another cluster. The request fails if the epoch was reached.
+   *
+   * @param topic the name of the partition's topic, for authorization
+   */
+  record ConfirmForeignEpoch(String topic, PartitionId partition, int leaderEpoch)
+      implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.topic(Operation.READ, topic);
     }
   }
 

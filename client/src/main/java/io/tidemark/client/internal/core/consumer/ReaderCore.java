@@ -32,8 +32,8 @@ import java.util.UUID;
  *
  * <p>Invariant: the reader never fetches from a leader with an older epoch than it has read, or
  * than its group has committed (KIP-320). A deposed leader may still respond, but its log may end
- * too early. If no newer leader appears, the reader has the known leader confirm its leadership.
- * Success shows that the position's epoch comes from another cluster.
+ * too early. If no newer leader appears, the reader gives up its position only when the controller
+ * quorum confirms that the partition has never reached the position's epoch.
  */
 public class ReaderCore {
   private static final long LOOKUP_NANOS = 200_000_000;
@@ -204,6 +204,14 @@ public class ReaderCore {
     int broker = broker(now);
     if (broker < 0) {
       lookUp(now, out);
+      // Usually the metadata is only late, so allow time for news of a failover first.
+      if (state != null && isPositionAhead() && now - unansweredSince >= WARN_AFTER_NANOS) {
+        out.add(
+            new ReaderEffect.AskController(
+                request.send(now + ANSWER_NANOS),
+                new PartitionId(topicId, partition),
+                positionEpoch()));
+      }
       return;
     }
     if (broker != askedBroker) {
@@ -217,10 +225,7 @@ public class ReaderCore {
   private ReplicaRequest<?> request(int broker, long now) {
     PartitionId id = new PartitionId(topicId, partition);
     int epoch = state.leaderEpoch();
-    if (isPositionAhead()) {
-      // A leader answers this only after the other replicas have confirmed that it still leads.
-      return new ListOffsetsRequest(id, epoch, Position.LATEST, -1);
-    } else if (pendingRead instanceof PendingRead.Records records) {
+    if (pendingRead instanceof PendingRead.Records records) {
       return FetchRequest.reader(id, epoch, records.offset(), MAX_WAIT_MS, records.maxBytes())
           .after(broker == state.leader() ? records.lastEpoch() : -1)
           .in(now >= leaderOnlyUntil && broker == state.leader() ? rack : "")
@@ -247,12 +252,8 @@ public class ReaderCore {
   }
 
   private int broker(long now) {
-    if (state == null || isLeaderEpochStale()) {
+    if (state == null || isLeaderEpochStale() || isPositionAhead()) {
       return -1;
-    }
-    if (isPositionAhead()) {
-      // Usually the metadata is only late, so allow time for news of a failover first.
-      return now - unansweredSince >= WARN_AFTER_NANOS ? state.leader() : -1;
     }
     if (isFixed()) {
       return state.replicas().contains(onlyBroker) ? onlyBroker : -1;
@@ -325,11 +326,6 @@ public class ReaderCore {
     if (response instanceof FetchResponse fetch
         && pendingRead instanceof PendingRead.Records asked) {
       return fetched(asked, fetch, now);
-    } else if (response instanceof ListOffsetsResponse check
-        && check.error() == ErrorCode.NONE
-        && pendingRead instanceof PendingRead.Records asked) {
-      settled();
-      return List.of(new ReaderEffect.ForeignOffset(asked.offset(), asked.lastEpoch()));
     } else if (response instanceof ListOffsetsResponse list) {
       return listed(list, now);
     } else if (response instanceof DeleteRecordsResponse deletion
@@ -337,6 +333,22 @@ public class ReaderCore {
       return deleted(asked, deletion, now);
     }
     throw new IllegalArgumentException("unexpected answer " + response);
+  }
+
+  /** Handles the answer to {@link ReaderEffect.AskController}. An error never causes a reset. */
+  public List<ReaderEffect> controllerAnswered(long answeredId, ErrorCode error, long now) {
+    if (!request.awaits(answeredId) || !(pendingRead instanceof PendingRead.Records asked)) {
+      return List.of();
+    }
+    if (error != ErrorCode.NONE && error != ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
+      return List.of(); // The request is repeated until a newer leader appears.
+    }
+    request.end(now);
+    settled();
+    return List.of(
+        error == ErrorCode.NONE
+            ? new ReaderEffect.ForeignOffset(asked.offset(), asked.lastEpoch())
+            : new ReaderEffect.Rejected(error));
   }
 
   private List<ReaderEffect> fetched(PendingRead.Records records, FetchResponse answer, long now) {

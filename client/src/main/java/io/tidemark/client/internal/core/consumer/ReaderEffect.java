@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.core.consumer;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 
@@ -18,6 +19,10 @@ public sealed interface ReaderEffect {
    *     recent lookup of another reader
    */
   record AskTopic(boolean routine) implements ReaderEffect {}
+
+  /** Asks the controller quorum to confirm that the partition has never reached this epoch. */
+  record AskController(long requestId, PartitionId partition, int leaderEpoch)
+      implements ReaderEffect {}
 
   /** The requested records. Empty when none arrived within the fetch's wait time. */
   record Deliver(FetchResponse response, int broker) implements ReaderEffect {}

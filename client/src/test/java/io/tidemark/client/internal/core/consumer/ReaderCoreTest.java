@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.consumer;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,7 +11,6 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
-import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.record.RecordBatch;
@@ -357,27 +357,59 @@ class ReaderCoreTest {
         List.of(new ReaderEffect.Deliver(answer, 1)), reader.answered(first, answer, 4_000 * MS));
   }
 
-  private List<ReaderEffect> readAheadOfLeaderThatAnswers(ErrorCode error) {
+  /** After an unclean election, the old leader can still pass its own leadership check. */
+  @Test
+  void a_reader_that_reaches_only_a_deposed_leader_never_asks_it_and_waits_for_the_new_one() {
+    reader.read(20, 9, 100, 0);
+    for (long now = 0; now < 60_000 * MS; now += 500 * MS) {
+      assertThat(reader.described(TOPIC, led(1, 3), now))
+          .doesNotHaveAnyElementsOfTypes(ReaderEffect.Send.class, ReaderEffect.ForeignOffset.class);
+      assertThat(reader.timePassed(now))
+          .doesNotHaveAnyElementsOfTypes(ReaderEffect.Send.class, ReaderEffect.ForeignOffset.class);
+    }
+
+    assertEquals(20, offsetIn(reader.described(TOPIC, led(2, 9), 60_000 * MS)));
+  }
+
+  private long readAheadUntilControllerIsAsked() {
     reader.read(20, 9, 100, 0);
     reader.described(TOPIC, led(1, 3), 1);
-    ReaderEffect.Send check = fetchIn(reader.timePassed(5_000 * MS));
-    assertEquals(Position.LATEST, ((ListOffsetsRequest) check.request()).position());
-    var response = new ListOffsetsResponse(error, 50, -1, new FetchResponse.CurrentLeader(1, 3));
-    return reader.answered(check.requestId(), response, 5_001 * MS);
+    return controllerRequestAt(5_000 * MS);
+  }
+
+  private long controllerRequestAt(long now) {
+    List<ReaderEffect> effects = reader.timePassed(now);
+    var ask = (ReaderEffect.AskController) effects.get(effects.size() - 1);
+    assertEquals(9, ask.leaderEpoch());
+    return ask.requestId();
   }
 
   @Test
-  void an_offset_with_a_higher_epoch_than_the_confirmed_leader_is_rejected_and_can_be_reset() {
-    assertEquals(
-        List.of(new ReaderEffect.ForeignOffset(20, 9)),
-        readAheadOfLeaderThatAnswers(ErrorCode.NONE));
-    assertEquals(0, offsetIn(reader.read(0, -1, 100, 5_002 * MS)));
+  void an_offset_is_foreign_only_after_the_quorum_has_confirmed_it() {
+    long first = readAheadUntilControllerIsAsked();
+    assertThat(reader.controllerAnswered(first, ErrorCode.REQUEST_TIMED_OUT, 5_001 * MS)).isEmpty();
+
+    long retry = controllerRequestAt(7_000 * MS);
+
+    assertThat(reader.controllerAnswered(retry, ErrorCode.NONE, 7_001 * MS))
+        .containsExactly(new ReaderEffect.ForeignOffset(20, 9));
+    assertEquals(0, offsetIn(reader.read(0, -1, 100, 7_002 * MS)));
   }
 
   @Test
-  void a_leader_that_cannot_confirm_its_leadership_causes_no_reset() {
-    readAheadOfLeaderThatAnswers(ErrorCode.OFFSET_NOT_AVAILABLE);
+  void a_late_confirmation_does_not_apply_to_another_position() {
+    long requestId = readAheadUntilControllerIsAsked();
+    reader.cancelRead();
+    reader.read(10, 4, 100, 5_001 * MS);
 
-    assertEquals(20, offsetIn(reader.described(TOPIC, led(2, 9), 6_000 * MS)));
+    assertThat(reader.controllerAnswered(requestId, ErrorCode.NONE, 5_002 * MS)).isEmpty();
+  }
+
+  @Test
+  void a_reader_without_permission_for_the_confirmation_fails_instead_of_waiting() {
+    ErrorCode denied = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+
+    assertThat(reader.controllerAnswered(readAheadUntilControllerIsAsked(), denied, 5_001 * MS))
+        .containsExactly(new ReaderEffect.Rejected(denied));
   }
 }

@@ -11,7 +11,6 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
-import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.record.RecordBatch;
@@ -215,10 +214,6 @@ class ReaderModelTest {
         } else if (effect instanceof ReaderEffect.Send send) {
           Leader at = leaderAt(send.broker());
           ErrorCode error = errorOf(at, send.broker(), send.request().leaderEpoch());
-          if (at.epoch() < epoch
-              && ((ListOffsetsRequest) send.request()).position() == Position.LATEST) {
-            error = ErrorCode.OFFSET_NOT_AVAILABLE; // A deposed leader fails its leadership check.
-          }
           ListOffsetsResponse response =
               new ListOffsetsResponse(
                   error, at.start(), -1, new FetchResponse.CurrentLeader(at.id(), at.epoch()));

@@ -1,0 +1,42 @@
+package io.tidemark.internal.controller.partition;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmForeignEpoch;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.NoOperation;
+
+/**
+ * Confirms that a partition has never reached the leader epoch of a reader's position, so that the
+ * reader may give that position up. The partition's leader cannot decide this, because a network
+ * partition can hide an unclean election from it.
+ *
+ * <p>Invariant: a confirmation is sent only after the quorum has committed a record that was
+ * written after the request. A deposed controller, which may have missed elections, cannot do that.
+ */
+public final class ForeignEpochCheck {
+  private ForeignEpochCheck() {}
+
+  public static ControllerResponse confirm(
+      ConfirmForeignEpoch request, MetadataBatchBuilder changes) {
+    if (!changes.image().partitionsOf(request.topic()).contains(request.partition())) {
+      return refuse(
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          "topic '%s' has no partition %s; look the topic up again",
+          request.topic(),
+          request.partition());
+    }
+    if (request.leaderEpoch() <= changes.image().partition(request.partition()).leaderEpoch()) {
+      // This error is not retriable, so the forwarding broker does not repeat the request.
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "%s has reached leader epoch %s; keep the position and look for the current leader",
+          changes.image().nameOf(request.partition()),
+          request.leaderEpoch());
+    }
+    changes.add(new NoOperation());
+    return new ControllerResponse.Done(ErrorCode.NONE);
+  }
+}
