@@ -1,10 +1,10 @@
 package io.tidemark.recipes;
 
+import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.Effect;
 import io.tidemark.machine.Effects;
 import io.tidemark.machine.MachineType;
-import io.tidemark.machine.internal.core.MachineHost;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -105,7 +105,7 @@ final class JobMachine {
   record Planned(Plan plan) {}
 
   static final MachineType<Planned, Plan> TYPE =
-      MachineType.<Planned, Plan>of(MachineHost.JOBS, Plan.NONE)
+      MachineType.<Planned, Plan>of(TopicName.JOBS_TYPE, Plan.NONE)
           .onCommand(Look.class, (plan, look, effect) -> effect.reply(new Seen(plan, effect.now())))
           .onCommand(Replace.class, JobMachine::replace)
           .onCommand(Fail.class, JobMachine::fail)

@@ -22,7 +22,11 @@ public final class TopicName {
   public static final String MACHINES = "__machines.";
 
   public static final String LOCKS = MACHINES + "locks";
-  public static final String JOBS = MACHINES + "tidemark.jobs";
+
+  /** The name of the state machine type of scheduled jobs. */
+  public static final String JOBS_TYPE = "tidemark.jobs";
+
+  public static final String JOBS = MACHINES + JOBS_TYPE;
 
   /** The topic of the default replicated journal. Others add a dot and their name. */
   public static final String JOURNAL = "__journal";

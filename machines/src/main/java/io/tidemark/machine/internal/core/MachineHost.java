@@ -45,9 +45,6 @@ import java.util.function.Consumer;
  */
 public final class MachineHost<S> implements ReplicatedState {
 
-  /** The type of scheduled jobs. Their nodes ask it before each run. */
-  public static final String JOBS = TopicName.JOBS.substring(TopicName.MACHINES.length());
-
   public final MachineHostComponents<S> parts;
   private final MachineLogic<S> logic;
   private final ReplicatedStateContext host;
@@ -176,7 +173,7 @@ public final class MachineHost<S> implements ReplicatedState {
       if (key != null && parts.keys.mayBeUsed(key)) {
         return parts.keys.replyTo(call, key);
       }
-      if (host.pausesSideEffects() && logic.name().equals(JOBS)) {
+      if (host.pausesSideEffects() && logic.name().equals(TopicName.JOBS_TYPE)) {
         throw new MachineFailure(ErrorCode.RESTORING, "jobs wait until the restore is finished");
       }
       String full = host.diskFull();
