@@ -30,7 +30,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DefaultLocaleTest {
   /** These files format all their texts with one method, which passes {@code Locale.ROOT}. */
   private static final Set<String> FORMATTED_ELSEWHERE =
-      Set.of("Svg.java", "ChaosChart.java", "NodeDiagnosis.java", "GroupKillTest.java");
+      Set.of(
+          "Svg.java",
+          "ChaosChart.java",
+          "NodeDiagnosis.java",
+          "GroupKillTest.java",
+          // Their method is EscapingPrinter.printf.
+          "BackupCommand.java",
+          "TextInspectionOutput.java",
+          "EscapingTest.java");
 
   /** These files contain percent signs that are data, and not a format. */
   private static final Set<String> NOT_FORMATS =

@@ -51,6 +51,19 @@ class DispatchTest {
               "ClientPortRequestHandler BrokerMessage",
               "refused: only nodes send the others",
               "FetchRange Local RangeFetched"),
+          new Exemption(
+              "AuditLog GroupRequest",
+              "their permission shows whether they are audited; see AdministrativeRequestsTest",
+              "ClassicHeartbeat ConsumerHeartbeat DeleteGroup DeleteOffsets DescribeGroup"
+                  + " DescribeProducers FetchOffsets Heartbeat JoinGroup Leave ListGroups"
+                  + " PatternMatched ReserveMemberId SyncGroup WithPrincipal"),
+          new Exemption(
+              "DiscardedRecords LogEvent",
+              "they remove nothing, or only what retention and compaction remove everywhere",
+              "BatchesAppended BatchesCleaned CleaningStarted CleaningStopped"
+                  + " HighWatermarkCheckpointed LeaderEpochStarted LocalStartAdvanced"
+                  + " LogStartAdvanced ProducersAged ProducersLearned SnapshotTaken"
+                  + " VoteRecorded VotersRecorded"),
           new Exemption("ClusterJoinActor Decision", "it waits", "Wait"),
           new Exemption(
               "EntityStream JournalRecord",
@@ -166,7 +179,7 @@ class DispatchTest {
               "AlterAcls AlterPartition AlterPartitions AlterPartitionReassignment AlterTopicConfigs"
                   + " BrokerDied ConfirmForeignEpoch ConfirmSession CreateInternalTopic CreatePartitions CreateTopic"
                   + " DeleteTopic DescribeTopicConfigs DrainBroker ElectLeader Heartbeat"
-                  + " InitProducerId ListAcls RegisterBroker ReportReplicas RevokeLease"
+                  + " InitProducerId ListAcls ReportReplicas RevokeLease"
                   + " DescribeBackups FinishRestore RaiseLevel ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic HostState RemoveMachineType"),
           new Exemption(
               "StateTopicGuard ControllerRequest",

@@ -238,6 +238,7 @@ class SourcesTest {
     assertEquals(
         Set.of(
             // Akka, the JDK and the AWS SDK report these cases only as text.
+            "ClusterNodes",
             "NodeLogger",
             "UnreadableFileException",
             "S3ExceptionTranslator",

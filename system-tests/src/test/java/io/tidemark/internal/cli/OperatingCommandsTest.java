@@ -86,7 +86,7 @@ class OperatingCommandsTest {
     run("The network is cut", 0, "as node 3 saw them");
     run("A follower is slow", 0, "\"lag\":0");
     run("A clock is wrong", 0, "UTC");
-    run("Change a log level", 0, "\"io.tidemark.internal.replica\":\"DEBUG\"", "ROOT");
+    run("Change a log level", 0, "\"io.tidemark.replica\":\"DEBUG\"", "ROOT");
     run("The disk is full", 0, "orders", "\"startOffset\":1000");
   }
 
