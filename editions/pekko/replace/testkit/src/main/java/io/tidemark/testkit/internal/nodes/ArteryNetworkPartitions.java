@@ -1,4 +1,4 @@
-package io.tidemark.testkit;
+package io.tidemark.testkit.internal.nodes;
 
 import io.tidemark.cluster.internal.Directions;
 import java.util.concurrent.CompletionStage;
@@ -12,11 +12,11 @@ import scala.jdk.javaapi.FutureConverters;
 
 /** Drops messages between actor systems, by Pekko's own transport for tests. */
 @SuppressWarnings("deprecation")
-final class Cuts {
+final class ArteryNetworkPartitions {
   /** Without this setting, nothing is dropped. */
   static final String TEST_MODE = "pekko.remote.artery.advanced.test-mode";
 
-  private Cuts() {}
+  private ArteryNetworkPartitions() {}
 
   /** Drops from now on the messages of one system to the other's address, and those from there. */
   static CompletionStage<Object> cut(ActorSystem<?> from, Address to) {
