@@ -205,6 +205,7 @@ final class ActiveController {
                 .toMove(changes.image(), nowNanos)
                 .forEach(
                     partition -> changes.reelect(partition, PartitionLeaderElection::preferFirst)));
+    attempt(changes, effects, () -> LoadedStandbys.completeReassignments(changes));
     attempt(changes, effects, () -> uncleanElections.decide(changes, nowNanos, effects));
     attempt(changes, effects, () -> leaderRebalancer.step(changes, nowNanos));
     append(changes, effects);

@@ -3,6 +3,7 @@ package io.tidemark.internal.controller.decision;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -13,7 +14,8 @@ import java.util.Set;
 /**
  * Tracks which replicas have loaded their partition's state machines or journal state into memory,
  * as reported in the brokers' heartbeats. The active controller prefers these hot standbys as
- * leaders, because they can serve requests without first replaying the log (M4).
+ * leaders, because they can serve requests without first replaying the log (M4). For the same
+ * reason, a reassignment keeps its old replicas until the new ones have loaded.
  *
  * <p>This information is not stored in the metadata log. Losing it is harmless, because it only
  * decides between replicas that can all lead safely.
@@ -35,6 +37,35 @@ public final class LoadedStandbys {
 
   boolean isLoaded(PartitionId partition, int broker) {
     return byBroker.getOrDefault(broker, Set.of()).contains(partition);
+  }
+
+  /**
+   * Returns whether completing a reassignment now would replace a replica that can serve requests
+   * by one that is still loading. A new replica whose node does not run the state machine type
+   * would never load, so it is not awaited.
+   */
+  boolean delaysReassignment(
+      PartitionId partition, ReplicaAssignment assignment, MetadataImage image) {
+    List<Integer> hosts =
+        image.hostsOf(image.topicsById().get(partition.topicId()).name()).stream()
+            .map(StateMachineHosts.Host::brokerId)
+            .filter(id -> image.brokers().get(id).eligible())
+            .toList();
+    // After a controller failover, an old replica counts as loaded until its first heartbeat.
+    return assignment.adding().stream()
+            .anyMatch(id -> hosts.contains(id) && !isLoaded(partition, id))
+        && assignment.removing().stream()
+            .filter(id -> hosts.contains(id) && image.partition(partition).isr().contains(id))
+            .anyMatch(id -> isLoaded(partition, id) || !byBroker.containsKey(id));
+  }
+
+  /** Completes the reassignments that were only waiting for their new replicas to load. */
+  public static void completeReassignments(MetadataBatchBuilder changes) {
+    MetadataImage image = changes.image();
+    image.hostings().keySet().stream()
+        .flatMap(topic -> image.partitionsOf(topic).stream())
+        .filter(id -> !image.partition(id).removing().isEmpty())
+        .forEach(id -> changes.reelect(id, PartitionLeaderElection::elect));
   }
 
   /** The partitions whose leaders stay unloaded, for example because they have older code. */

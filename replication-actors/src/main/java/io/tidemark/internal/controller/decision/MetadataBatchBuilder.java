@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -128,12 +129,14 @@ public final class MetadataBatchBuilder {
     List<Integer> offline = image.partition(partition).offline();
     IntPredicate isLoaded =
         id -> !TopicName.hasStandbys(topic.name()) || standbys.isLoaded(partition, id);
+    Predicate<ReplicaAssignment> awaitsLoading =
+        assignment -> standbys.delaysReassignment(partition, assignment, image);
     if (offline.isEmpty()) {
-      return new PartitionLeaderElection(image.brokers(), topic.config(), isLoaded);
+      return new PartitionLeaderElection(image.brokers(), topic.config(), isLoaded, awaitsLoading);
     }
     Map<Integer, RegisteredBroker> brokers = new HashMap<>(image.brokers());
     offline.forEach(id -> brokers.computeIfPresent(id, (same, broker) -> broker.asFenced(false)));
-    return new PartitionLeaderElection(brokers, topic.config(), isLoaded);
+    return new PartitionLeaderElection(brokers, topic.config(), isLoaded, awaitsLoading);
   }
 
   public void changeNode(int brokerId, UnaryOperator<NodeState> change) {

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 
 /**
  * Computes a partition's next leader, in-sync replicas (ISR) and eligible leader replicas (ELR) for
@@ -32,23 +33,29 @@ public final class PartitionLeaderElection {
   private final Map<Integer, RegisteredBroker> brokers;
   private final TopicConfig config;
   private final IntPredicate isLoaded;
+  private final Predicate<ReplicaAssignment> awaitsLoading;
 
   /**
    * @param brokers the brokers after the change that caused the election; a broker whose replica of
    *     this partition is offline counts as fenced
    */
   public PartitionLeaderElection(Map<Integer, RegisteredBroker> brokers, TopicConfig config) {
-    this(brokers, config, broker -> true);
+    this(brokers, config, broker -> true, assignment -> false);
   }
 
   /**
    * @param isLoaded whether a replica could lead at once; see {@link LoadedStandbys}
+   * @param awaitsLoading whether a reassignment must wait until its new replicas have loaded
    */
   PartitionLeaderElection(
-      Map<Integer, RegisteredBroker> brokers, TopicConfig config, IntPredicate isLoaded) {
+      Map<Integer, RegisteredBroker> brokers,
+      TopicConfig config,
+      IntPredicate isLoaded,
+      Predicate<ReplicaAssignment> awaitsLoading) {
     this.brokers = brokers;
     this.config = config;
     this.isLoaded = isLoaded;
+    this.awaitsLoading = awaitsLoading;
   }
 
   /**
@@ -225,7 +232,10 @@ public final class PartitionLeaderElection {
     complete.addAll(before.isr());
     complete.removeAll(lost);
     Outcome chosen = choose(before.leader(), assignment.replicas(), isr, complete);
-    ReplicaAssignment next = assignment.completedBy(chosen.isr());
+    ReplicaAssignment next =
+        assignment.isInProgress() && awaitsLoading.test(assignment)
+            ? assignment
+            : assignment.completedBy(chosen.isr());
     List<Integer> replicas = next.replicas();
     Outcome outcome =
         next == assignment ? chosen : choose(chosen.leader(), replicas, chosen.isr(), complete);

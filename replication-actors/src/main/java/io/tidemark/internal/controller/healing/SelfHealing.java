@@ -50,6 +50,7 @@ public final class SelfHealing {
   private final BrokerRegistration registration;
   private final Function<MetadataImage, ReassignmentPlan> planner;
   private final VoterHealing voters = new VoterHealing();
+  private final VoterRackBalancer voterRacks;
   private final DirectoryOffsetRecorder directories;
   private final NodeDowntimeTracker downtime;
   private int expectedVoters = Integer.MAX_VALUE;
@@ -73,6 +74,8 @@ public final class SelfHealing {
     this.settings = settings;
     this.registration = registration;
     this.downtime = new NodeDowntimeTracker(settings.replaceDownNodeAfter().toNanos());
+    this.voterRacks =
+        new VoterRackBalancer(settings.rebalanceDelay().toNanos(), downtime::isOnProbation);
     this.directories = new DirectoryOffsetRecorder(settings.seenInterval().toNanos());
   }
 
@@ -82,6 +85,7 @@ public final class SelfHealing {
     expectedVoters = Math.max(input.voters().size(), input.lateVoters().size());
     noticeAbsences(input.voters(), changes, now, effects);
     voters.step(input, changes, effects);
+    voterRacks.step(input, changes, now);
     move(changes, now, effects);
     directories.step(input, changes, now);
     return effects;

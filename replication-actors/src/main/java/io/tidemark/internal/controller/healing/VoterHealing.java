@@ -48,8 +48,7 @@ final class VoterHealing {
       effects.add(new ControllerEffect.ChangeVoters(due.get(Math.floorMod(turn++, due.size()))));
     }
     voters.forEach(voter -> replaceIfNeeded(voter, voters, changes));
-    if (changes.image().nodes().states().values().stream()
-        .anyMatch(it -> it.takesVoteOf() != NOBODY)) {
+    if (isReplacementUnderWay(changes.image())) {
       return;
     }
     if (voters.size() < input.lateVoters().size()) {
@@ -60,6 +59,10 @@ final class VoterHealing {
           .map(ControllerEffect.ChangeVoters::new)
           .ifPresent(effects::add);
     }
+  }
+
+  static boolean isReplacementUnderWay(MetadataImage image) {
+    return image.nodes().states().values().stream().anyMatch(it -> it.takesVoteOf() != NOBODY);
   }
 
   /** Returns the next change of the voters for this successor, if there is one now. */
@@ -86,7 +89,9 @@ final class VoterHealing {
     } else if (votes) {
       // A lost successor leaves again, because the others may be no majority without the old voter.
       return Optional.of(new VoterChange.Remove(node.lost() ? id : oldVoterId));
-    } else if (oldWorks && image.nodes().of(oldVoterId).stays()) {
+    } else if (oldWorks
+        && image.nodes().of(oldVoterId).stays()
+        && !VoterRackBalancer.spreadsVoters(predecessor, successor, voters, image)) {
       changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
     } else if (!node.stays()) {
       // An old voter that is back with a new directory is still listed, and so is no candidate.
@@ -193,8 +198,7 @@ final class VoterHealing {
         .min(Comparator.comparingInt(it -> Collections.frequency(racks, it.rack())));
   }
 
-  private static Stream<RegisteredBroker> candidatesWithDiskSpace(
-      List<Voter> voters, MetadataImage image) {
+  static Stream<RegisteredBroker> candidatesWithDiskSpace(List<Voter> voters, MetadataImage image) {
     return candidates(voters, image)
         .filter(it -> image.nodes().of(it.id()).disk() != NodeState.Disk.FULL);
   }
@@ -213,7 +217,7 @@ final class VoterHealing {
     return voters.stream().anyMatch(it -> it.id() == id);
   }
 
-  private static boolean votes(RegisteredBroker broker, List<Voter> voters) {
+  static boolean votes(RegisteredBroker broker, List<Voter> voters) {
     return voters.stream()
         .anyMatch(it -> it.id() == broker.id() && it.directoryId().equals(broker.directoryId()));
   }

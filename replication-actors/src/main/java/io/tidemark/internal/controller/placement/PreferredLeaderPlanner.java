@@ -4,98 +4,177 @@ import io.tidemark.internal.controller.placement.ReassignmentPlan.Move;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.IntUnaryOperator;
 
 /**
- * Plans how to give all nodes about the same number of preferred leaderships. A partition's
- * preferred leader is its first replica, so reordering the replicas is enough, and no data is
- * copied. If the busiest node A shares no partition with an underused node C, the planner finds a
- * chain: A hands one partition to B, and B hands another to C.
+ * Plans how to spread the preferred leaderships evenly over the nodes, first within each topic and
+ * then in total. Even totals are not enough, because one topic such as the journal often carries
+ * most of the load. A partition's preferred leader is its first replica, so reordering the replicas
+ * is enough, and no data is copied. If the busiest node A shares no partition with an underused
+ * node C, the planner finds a chain: A hands one partition to B, and B hands another to C.
+ *
+ * <p>Invariant: no chain makes a topic less even, and each chain evens out either a topic or the
+ * totals. Leaderships therefore never move back and forth.
  */
 final class PreferredLeaderPlanner {
-  /** This node hands the partition to the next one in a chain. */
-  private record Link(int from, PartitionId partition) {}
+  /** The preferred leaderships of one topic, by node. */
+  private static final class TopicLeaders {
+    final Map<Integer, List<PartitionId>> partitions = new HashMap<>();
+
+    List<PartitionId> ledBy(int node) {
+      return partitions.computeIfAbsent(node, absent -> new ArrayList<>());
+    }
+  }
+
+  /**
+   * The last step of a chain of leadership transfers.
+   *
+   * @param previous null for the first step
+   * @param sourceCount how many of this topic's partitions the node leads that ends up with one
+   *     less
+   */
+  private record Transfer(
+      Transfer previous,
+      TopicLeaders topic,
+      PartitionId partition,
+      int from,
+      int to,
+      int sourceCount) {
+    /** At 1, a chain that ends here leaves the topic as even as it was. Above 1, it improves it. */
+    int difference() {
+      return sourceCount - topic.ledBy(to).size();
+    }
+
+    boolean visits(int node) {
+      return node == from || node == to || (previous != null && previous.visits(node));
+    }
+
+    /** Chains with equal keys can continue in the same ways, so the search keeps only the first. */
+    Object searchKey() {
+      return difference() > 0 ? to : List.of(to, topic, sourceCount);
+    }
+  }
 
   private final MetadataImage image;
-  private final Map<Integer, Integer> counts = new TreeMap<>();
-  private final Map<Integer, List<PartitionId>> movable = new HashMap<>();
-  private final List<Move> moves = new ArrayList<>();
+  private final NodeReplicaCounts loads;
+  private final Map<Integer, Integer> totals = new TreeMap<>();
+  private final Map<UUID, TopicLeaders> topics = new LinkedHashMap<>();
+  private final Map<PartitionId, Move> moves = new LinkedHashMap<>();
 
   private PreferredLeaderPlanner(MetadataImage image, NodeReplicaCounts loads) {
     this.image = image;
-    for (int node : loads.nodes()) {
-      counts.put(node, 0);
-      movable.put(node, new ArrayList<>());
-    }
-    for (PartitionState state : image.partitions().values()) {
-      int first = state.replicas().get(0);
-      counts.computeIfPresent(first, (node, count) -> state.pinned() ? count : count + 1);
-    }
-    if (!counts.isEmpty()
-        && Collections.max(counts.values()) - Collections.min(counts.values()) >= 2) {
-      image.partitions().keySet().stream()
-          .filter(loads::isMovable)
-          .forEach(id -> movable.get(image.partition(id).replicas().get(0)).add(id));
+    this.loads = loads;
+    loads.nodes().forEach(node -> totals.put(node, 0));
+    image.partitions().forEach(this::count);
+  }
+
+  private void count(PartitionId id, PartitionState state) {
+    int leader = state.replicas().get(0);
+    if (!state.pinned() && totals.containsKey(leader)) {
+      totals.merge(leader, 1, Integer::sum);
+      topics.computeIfAbsent(id.topicId(), absent -> new TopicLeaders()).ledBy(leader).add(id);
     }
   }
 
-  /** Stops after the chain that reaches the limit. */
+  /** Returns the moves of whole chains, up to the chain that reaches the limit. */
   static List<Move> balance(MetadataImage image, NodeReplicaCounts loads, int limit) {
-    PreferredLeaderPlanner leaders = new PreferredLeaderPlanner(image, loads);
-    boolean found = true;
-    while (found && leaders.moves.size() < limit) {
-      found = leaders.relieveBusiest();
+    PreferredLeaderPlanner planner = new PreferredLeaderPlanner(image, loads);
+    for (TopicLeaders topic : planner.topics.values()) {
+      planner.evenOut(List.of(topic), node -> topic.ledBy(node).size(), limit);
     }
-    return leaders.moves;
+    planner.evenOut(planner.topics.values(), planner.totals::get, limit);
+    return List.copyOf(planner.moves.values());
   }
 
-  private boolean relieveBusiest() {
-    int least = counts.values().stream().min(Integer::compare).orElse(0);
-    for (int node :
-        counts.keySet().stream().sorted(Comparator.comparing(it -> -counts.get(it))).toList()) {
-      if (counts.get(node) - least >= 2 && relieve(node)) {
-        return true;
+  /** Transfers leaderships of the given topics until no chain evens out the nodes' counts. */
+  private void evenOut(Collection<TopicLeaders> usable, IntUnaryOperator count, int limit) {
+    while (moves.size() < limit) {
+      int least = totals.keySet().stream().mapToInt(count::applyAsInt).min().orElse(0);
+      Optional<Transfer> chain =
+          totals.keySet().stream()
+              .filter(node -> count.applyAsInt(node) - least >= 2)
+              .sorted(Comparator.comparingInt(node -> -count.applyAsInt(node)))
+              .flatMap(busy -> findChain(busy, usable, count).stream())
+              .findFirst();
+      if (chain.isEmpty()) {
+        return;
+      }
+      for (Transfer step = chain.get(); step != null; step = step.previous()) {
+        apply(step);
       }
     }
-    return false;
   }
 
-  /** Searches breadth first for a node that leads at least two partitions less. */
-  private boolean relieve(int busy) {
-    Map<Integer, Link> reached = new HashMap<>();
-    Deque<Integer> next = new ArrayDeque<>(List.of(busy));
-    int idlest = busy;
-    while (!next.isEmpty() && counts.get(busy) - counts.get(idlest) < 2) {
-      int from = next.remove();
-      for (PartitionId partition : movable.get(from)) {
+  /** Searches breadth first for a chain to a node whose count is lower by at least two. */
+  private Optional<Transfer> findChain(
+      int busy, Collection<TopicLeaders> usable, IntUnaryOperator count) {
+    Set<Object> seen = new HashSet<>();
+    List<Transfer> chains = continuations(null, busy, usable);
+    while (!chains.isEmpty()) {
+      Optional<Transfer> best =
+          chains.stream()
+              .filter(it -> it.difference() > 0)
+              .filter(it -> count.applyAsInt(busy) - count.applyAsInt(it.to()) >= 2)
+              .min(
+                  Comparator.<Transfer>comparingInt(it -> count.applyAsInt(it.to()))
+                      .thenComparing(it -> totals.get(it.to())));
+      if (best.isPresent()) {
+        return best;
+      }
+      List<Transfer> longer = new ArrayList<>();
+      for (Transfer chain : chains) {
+        if (seen.add(chain.searchKey())) {
+          // A node that already has its share of this topic must pass one of its partitions on.
+          longer.addAll(
+              continuations(
+                  chain, chain.to(), chain.difference() > 0 ? usable : List.of(chain.topic())));
+        }
+      }
+      chains = longer;
+    }
+    return Optional.empty();
+  }
+
+  private List<Transfer> continuations(Transfer chain, int from, Collection<TopicLeaders> usable) {
+    List<Transfer> found = new ArrayList<>();
+    for (TopicLeaders topic : usable) {
+      int sourceCount =
+          chain != null && chain.topic() == topic ? chain.sourceCount() : topic.ledBy(from).size();
+      for (PartitionId partition : topic.ledBy(from)) {
+        if (moves.containsKey(partition) || !loads.isMovable(partition)) {
+          continue;
+        }
         for (int to : image.partition(partition).replicas()) {
-          if (to != busy && reached.putIfAbsent(to, new Link(from, partition)) == null) {
-            next.add(to);
-            idlest = counts.get(to) < counts.get(idlest) ? to : idlest;
+          if (to != from && (chain == null || !chain.visits(to))) {
+            found.add(new Transfer(chain, topic, partition, from, to, sourceCount));
           }
         }
       }
     }
-    if (counts.get(busy) - counts.get(idlest) < 2) {
-      return false;
-    }
-    counts.merge(busy, -1, Integer::sum);
-    counts.merge(idlest, 1, Integer::sum);
-    for (int to = idlest; to != busy; to = reached.get(to).from()) {
-      Link link = reached.get(to);
-      List<Integer> target = new ArrayList<>(image.partition(link.partition()).replicas());
-      Collections.swap(target, 0, target.indexOf(to));
-      movable.get(link.from()).remove(link.partition());
-      moves.add(new Move(link.partition(), target, ReassignmentPlan.Purpose.LEADERS));
-    }
-    return true;
+    return found;
+  }
+
+  private void apply(Transfer transfer) {
+    PartitionId partition = transfer.partition();
+    transfer.topic().ledBy(transfer.from()).remove(partition);
+    transfer.topic().ledBy(transfer.to()).add(partition);
+    totals.merge(transfer.from(), -1, Integer::sum);
+    totals.merge(transfer.to(), 1, Integer::sum);
+    List<Integer> target = new ArrayList<>(image.partition(partition).replicas());
+    Collections.swap(target, 0, target.indexOf(transfer.to()));
+    moves.put(partition, new Move(partition, target, ReassignmentPlan.Purpose.LEADERS));
   }
 }

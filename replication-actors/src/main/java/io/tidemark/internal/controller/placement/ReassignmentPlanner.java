@@ -121,6 +121,8 @@ public final class ReassignmentPlanner {
     shedding.addAll(state.removing());
     if (state.leader() == PartitionState.NO_LEADER) {
       countWaiting(Obstacle.NO_LEADER, 1);
+    } else if (state.isr().containsAll(target)) {
+      countWaiting(Obstacle.LOADING, 1);
     } else if (state.adding().stream().anyMatch(id -> isFull(id) && !state.isr().contains(id))) {
       countWaiting(Obstacle.DISK_FULL, 1);
     } else if (target.stream()

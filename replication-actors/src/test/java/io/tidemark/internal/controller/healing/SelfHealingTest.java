@@ -10,6 +10,7 @@ import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.ControllerSettings;
 import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.decision.PlannerMutant;
+import io.tidemark.internal.controller.node.NodeChanges;
 import io.tidemark.internal.controller.placement.ReassignmentPlan;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Obstacle;
 import io.tidemark.internal.controller.placement.ReassignmentPlanner;
@@ -31,6 +32,7 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -140,6 +142,72 @@ class SelfHealingTest {
     assertThat(leaders.getMax() - leaders.getMin())
         .as(leaders + ", seed " + seed)
         .isLessThanOrEqualTo(1);
+  }
+
+  @Test
+  void leaders_are_balanced_within_each_topic_although_the_totals_are_even() {
+    for (int node = 1; node <= 3; node++) {
+      List<Integer> replicas = List.of(node, node % 3 + 1, (node + 1) % 3 + 1);
+      succeeds(
+          new CreateTopic(
+              cluster.topicId(),
+              "t" + node,
+              6,
+              3,
+              Map.of(),
+              Collections.nCopies(6, replicas),
+              false));
+      succeeds(new ControllerRequest.UnpinTopic("t" + node));
+    }
+
+    settle();
+
+    for (String topic : List.of("t1", "t2", "t3")) {
+      assertThat(cluster.image.partitionsOf(topic))
+          .map(id -> cluster.state(id).leader())
+          .containsExactlyInAnyOrder(1, 1, 2, 2, 3, 3);
+    }
+  }
+
+  private void growFromOneRackToThree() {
+    IntStream.rangeClosed(1, 7).forEach(id -> startInRack(id, "aaabbcc".substring(id - 1, id)));
+    cluster.vote(1, 2, 3);
+  }
+
+  @Test
+  void voters_spread_over_new_racks_and_the_controller_keeps_its_vote() {
+    growFromOneRackToThree();
+
+    settle();
+    settle();
+
+    assertEquals(List.of(1, 4, 6), voters());
+  }
+
+  @Test
+  void votes_do_not_move_to_another_rack_while_moves_are_paused_or_a_voter_is_down() {
+    growFromOneRackToThree();
+    succeeds(AlterSettings.pauseMoves(true));
+    settle();
+    cluster.die(3);
+    succeeds(AlterSettings.pauseMoves(false));
+    settle();
+
+    assertEquals(List.of(1, 2, 3), voters());
+  }
+
+  @Test
+  void votes_spread_without_a_removed_voter_and_without_a_successor_that_has_died() {
+    growFromOneRackToThree();
+    cluster.decide(NodeChanges.noteVote(6, true));
+    replaceDownNodeAfter(REBALANCE_DELAY);
+    assertEquals(2, cluster.image.nodes().of(4).takesVoteOf());
+    cluster.die(4);
+
+    settle();
+    settle();
+
+    assertEquals(List.of(1, 5, 7), voters());
   }
 
   @Test

@@ -115,6 +115,9 @@ public record Problem(Kind kind, Severity severity, String summary, String text,
     TOO_FEW_REPLICAS(
         Severity.WARNING,
         "Run three nodes, and wait for the moves. If you chose the number of replicas, raise it with TidemarkAdmin.reassignPartition."),
+    CRITICAL_RACK(
+        Severity.WARNING,
+        "Run nodes in at least three racks, and wait until the controller has spread the voters and replicas. Reassign or unpin partitions that you placed by hand."),
     NO_STANDBY(
         Severity.WARNING, "Wait while the nodes load. Start each type of machines on each node."),
     VOTERS_SETTING_OUTDATED(

@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status.diagnosis;
 
+import io.tidemark.internal.controller.decision.ReplicaAssignment;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicImage;
@@ -11,13 +12,19 @@ import io.tidemark.management.internal.status.ClusterView;
 import io.tidemark.management.internal.status.QuantityFormatter;
 import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
 /**
- * Finds why a cluster could not lose one node, although all its nodes and replicas work. A pure
- * core.
+ * Finds the reasons why a cluster would not survive the loss of one node or one rack. Nothing fails
+ * while all nodes are running, so an operator would otherwise learn of the missing redundancy only
+ * during an outage.
  */
 final class RedundancyDiagnosis {
   private static final int MAX_NAMES = 3;
@@ -45,6 +52,7 @@ final class RedundancyDiagnosis {
     RedundancyDiagnosis cluster = new RedundancyDiagnosis(view);
     cluster.checkVoters();
     cluster.checkReplicas();
+    cluster.checkRacks();
     return cluster.found;
   }
 
@@ -93,6 +101,47 @@ final class RedundancyDiagnosis {
         this::lacksStandby);
   }
 
+  /**
+   * Reports each rack that the cluster cannot do without. A cluster in a single rack is not meant
+   * to survive its loss, and what already depends on one node is reported by the other checks.
+   */
+  private void checkRacks() {
+    Map<String, Set<Integer>> racks = new TreeMap<>();
+    for (RegisteredBroker broker : image.brokers().values()) {
+      if (!view.mayStop(broker.id())) {
+        racks.computeIfAbsent(broker.rack(), absent -> new HashSet<>()).add(broker.id());
+      }
+    }
+    if (racks.size() > 1) {
+      racks.forEach(this::checkRack);
+    }
+  }
+
+  private void checkRack(String rack, Set<Integer> nodes) {
+    long voters = view.voters().stream().filter(it -> nodes.contains(it.id())).count();
+    if (voters > 1 && 2 * voters >= view.voters().size()) {
+      found.add(
+          Kind.CRITICAL_RACK.of(
+              "The loss of rack '%s' would stop the cluster, because it has %s of the %s controller voters.",
+              rack, voters, view.voters().size()));
+      return;
+    }
+    topicsWhere(
+            (topic, id) -> {
+              PartitionState state = image.partition(id);
+              List<Integer> replicas = ReplicaAssignment.of(state).original();
+              long inRack = replicas.stream().filter(nodes::contains).count();
+              return inRack > 1
+                  && replicas.size() - inRack < topic.config().minIsr(state.replicationFactor());
+            })
+        .map(
+            topics ->
+                Kind.CRITICAL_RACK.of(
+                    "The loss of rack '%s' would stop writes to %s, because the other racks have fewer replicas than min-insync-replicas.",
+                    rack, topics))
+        .ifPresent(found::add);
+  }
+
   /** A type that no node runs has no calls that could stop. */
   private boolean lacksStandby(TopicImage topic, PartitionId id) {
     PartitionState state = image.partition(id);
@@ -107,6 +156,11 @@ final class RedundancyDiagnosis {
   }
 
   private void check(Kind kind, String text, BiPredicate<TopicImage, PartitionId> isAtRisk) {
+    topicsWhere(isAtRisk).ifPresent(topics -> found.add(kind.of(text, topics)));
+  }
+
+  /** Names the first few topics that have a partition at risk. */
+  private Optional<String> topicsWhere(BiPredicate<TopicImage, PartitionId> isAtRisk) {
     List<String> names =
         image.topicsByName().values().stream()
             .filter(
@@ -116,15 +170,12 @@ final class RedundancyDiagnosis {
             .map(it -> "'" + it.name() + "'")
             .sorted()
             .toList();
-    if (!names.isEmpty()) {
-      int shown = Math.min(MAX_NAMES, names.size());
-      String more = shown < names.size() ? " and %s more".formatted(names.size() - shown) : "";
-      found.add(
-          kind.of(
-              text,
-              (shown == 1 ? "topic " : "topics ")
-                  + String.join(", ", names.subList(0, shown))
-                  + more));
+    if (names.isEmpty()) {
+      return Optional.empty();
     }
+    int shown = Math.min(MAX_NAMES, names.size());
+    String more = shown < names.size() ? " and %s more".formatted(names.size() - shown) : "";
+    return Optional.of(
+        (shown == 1 ? "topic " : "topics ") + String.join(", ", names.subList(0, shown)) + more);
   }
 }

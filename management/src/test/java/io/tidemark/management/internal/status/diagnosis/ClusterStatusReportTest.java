@@ -165,6 +165,30 @@ class ClusterStatusReportTest {
     assertTrue(status().problems().get(0).text().contains(text), status().problems()::toString);
   }
 
+  private void registerInRack(int id, String rack) {
+    UUID uuid = new UUID(0, id);
+    apply(
+        new MetadataRecord.BrokerRegistered(
+            id, uuid, uuid, "n" + id + ":1", 0, rack, 1 << 20, "", 0, "", 0, 0));
+    apply(new MetadataRecord.BrokerUnfenced(id, image.brokers().get(id).epoch()));
+    reports(id, SOUND, WHOLE);
+  }
+
+  @Test
+  void a_rack_with_most_voters_or_replicas_is_reported() {
+    registerInRack(1, "a");
+    registerInRack(2, "a");
+    registerInRack(3, "b");
+    assertOnly(Kind.CRITICAL_RACK, "rack 'a' would stop the cluster, because it has 2 of the 3");
+
+    registerInRack(4, "c");
+    voters.set(1, new Voter(4, new UUID(0, 4), "n4:1"));
+    assertOnly(Kind.CRITICAL_RACK, "rack 'a' would stop writes to topic 'orders'");
+
+    registerInRack(2, "c");
+    assertTrue(status().healthy(), status().problems()::toString);
+  }
+
   @Test
   void a_healthy_cluster_has_no_problem() {
     assertTrue(status().healthy());

@@ -1,0 +1,91 @@
+package io.tidemark.internal.controller.healing;
+
+import io.tidemark.internal.controller.decision.ControllerInput.Heal;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.metadata.NodeState.Vote;
+import io.tidemark.internal.protocol.metadata.ReplicaCount;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntPredicate;
+
+/**
+ * Spreads the voters of the controller quorum over racks. A cluster that began in one rack would
+ * otherwise keep all its voters there, and losing that rack would stop every write although the
+ * replicas are spread. This class only records a voter's successor in the metadata. {@link
+ * VoterHealing} then adds the successor and removes the old voter.
+ *
+ * <p>Invariant: a vote moves only while all voters work, and only to a rack with at least two fewer
+ * voters. So moves never compete with a repair, and they come to an end.
+ */
+final class VoterRackBalancer {
+  private record Move(RegisteredBroker voter, RegisteredBroker successor) {}
+
+  private final long delayNanos;
+  private final IntPredicate isInCrashLoop;
+  private Optional<Move> planned = Optional.empty();
+  private long plannedSince;
+
+  /**
+   * @param delayNanos how long the same move must have been possible before it starts
+   */
+  VoterRackBalancer(long delayNanos, IntPredicate isInCrashLoop) {
+    this.delayNanos = delayNanos;
+    this.isInCrashLoop = isInCrashLoop;
+  }
+
+  void step(Heal input, MetadataBatchBuilder changes, long now) {
+    Optional<Move> move = plan(input, changes.image());
+    if (!move.equals(planned)) {
+      planned = move;
+      plannedSince = now;
+    } else if (move.isPresent() && now - plannedSince >= delayNanos) {
+      changes.changeNode(
+          move.get().successor().id(), it -> it.takingVoteOf(move.get().voter().id()));
+    }
+  }
+
+  private Optional<Move> plan(Heal input, MetadataImage image) {
+    List<Voter> voters = input.voters();
+    List<RegisteredBroker> working =
+        image.activeBrokers().stream()
+            .filter(it -> it.eligible() && VoterHealing.votes(it, voters))
+            .toList();
+    if (working.size() < Math.max(voters.size(), ReplicaCount.SAFE)
+        || image.settings().areMovesPaused()
+        || VoterHealing.isReplacementUnderWay(image)) {
+      return Optional.empty();
+    }
+    Comparator<RegisteredBroker> byVotersInRack =
+        Comparator.comparingLong(it -> votersInRackOf(it, voters, image));
+    // The active controller keeps its vote, which saves an election.
+    RegisteredBroker voter =
+        Collections.max(
+            working, byVotersInRack.thenComparing(it -> it.id() != input.quorum().leaderId()));
+    return VoterHealing.candidatesWithDiskSpace(voters, image)
+        .filter(
+            it -> image.nodes().of(it.id()).vote() != Vote.REMOVED && !isInCrashLoop.test(it.id()))
+        .filter(it -> spreadsVoters(voter, it, voters, image))
+        .min(byVotersInRack)
+        .map(successor -> new Move(voter, successor));
+  }
+
+  /** Returns whether the successor is running, and would make the racks' voter counts more even. */
+  static boolean spreadsVoters(
+      RegisteredBroker voter, RegisteredBroker successor, List<Voter> voters, MetadataImage image) {
+    return successor.eligible()
+        && votersInRackOf(voter, voters, image) - votersInRackOf(successor, voters, image) >= 2;
+  }
+
+  private static long votersInRackOf(
+      RegisteredBroker node, List<Voter> voters, MetadataImage image) {
+    return voters.stream()
+        .map(it -> image.brokers().get(it.id()))
+        .filter(it -> it != null && it.rack().equals(node.rack()))
+        .count();
+  }
+}

@@ -1,0 +1,107 @@
+package io.tidemark.internal.controller.decision;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.controller.placement.ReassignmentPlan;
+import io.tidemark.internal.controller.placement.ReassignmentPlanner;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ClockReading;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.HostState;
+import io.tidemark.internal.protocol.metadata.DeclaredRetention;
+import io.tidemark.internal.protocol.metadata.StateMachineHosts;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Moves a state machine partition from node 1, which has loaded it, to node 2. */
+class LoadedStandbysTest {
+  private static final String TOPIC = TopicName.MACHINES + "cart";
+
+  private final ControllerFixture cluster = ControllerFixture.withBrokers(1);
+  private PartitionId partition;
+
+  @BeforeEach
+  void startReassignment() {
+    host(1);
+    partition = cluster.image.partitionsOf(TOPIC).get(0);
+    reportLoaded(1);
+    cluster.start(2);
+    assertEquals(
+        ErrorCode.NONE,
+        cluster.error(new ControllerRequest.AlterPartitionReassignment(TOPIC, 0, List.of(2))));
+  }
+
+  private void host(int node) {
+    var host =
+        new StateMachineHosts.Host(
+            node, cluster.image.brokers().get(node).incarnation(), DeclaredRetention.NONE);
+    cluster.ask(new HostState(new CreateTopic(cluster.topicId(), TOPIC, 1, 1, Map.of()), host));
+  }
+
+  private void reportLoaded(int node) {
+    cluster.ask(
+        new ControllerRequest.Heartbeat(
+            node,
+            cluster.epoch(node),
+            cluster.image.nextOffset(),
+            false,
+            List.of(partition),
+            ClockReading.NONE));
+  }
+
+  private List<Integer> replicasAfterCatchingUp() {
+    cluster.catchUp();
+    cluster.tick();
+    return cluster.state(partition).replicas();
+  }
+
+  @Test
+  void the_old_replica_leads_until_the_new_one_has_loaded() {
+    host(2);
+    assertEquals(List.of(2, 1), replicasAfterCatchingUp());
+    assertEquals(1, cluster.state(partition).leader());
+    assertEquals(
+        Map.of(ReassignmentPlan.Obstacle.LOADING, 1),
+        ReassignmentPlanner.plan(cluster.image).waiting());
+
+    reportLoaded(2);
+
+    assertEquals(List.of(2), replicasAfterCatchingUp());
+  }
+
+  @Test
+  void a_new_controller_keeps_waiting_before_the_first_heartbeats() {
+    host(2);
+    cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
+
+    assertEquals(List.of(2, 1), replicasAfterCatchingUp());
+  }
+
+  @Test
+  void a_node_that_does_not_run_the_type_is_not_awaited() {
+    assertEquals(List.of(2), replicasAfterCatchingUp());
+  }
+
+  @Test
+  void an_old_replica_that_is_no_longer_loaded_is_not_kept() {
+    host(2);
+    cluster.beat(1);
+
+    assertEquals(List.of(2), replicasAfterCatchingUp());
+  }
+
+  @Test
+  void an_old_replica_that_has_died_is_not_kept() {
+    host(2);
+    cluster.catchUp();
+    cluster.die(1);
+
+    assertEquals(List.of(2), replicasAfterCatchingUp());
+  }
+}
