@@ -23,7 +23,7 @@ public class ConnectorApplication {
   public static void main(String[] args) {
     String settings =
         """
-        akka.actor.provider = cluster
+        include required(classpath("tidemark-node.conf"))
         akka.remote.artery.canonical { hostname = "127.0.0.1", port = %1$s }
         akka.cluster.seed-nodes = ["akka://shop@127.0.0.1:%1$s"]
         tidemark.broker.id = 1

@@ -9,6 +9,7 @@ import akka.actor.typed.ExtensionId;
 import akka.actor.typed.javadsl.Adapter;
 import com.typesafe.config.Config;
 import io.tidemark.client.TidemarkClient;
+import io.tidemark.cluster.internal.HostSettingsCheck;
 import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.cluster.internal.node.NodeFailed;
@@ -82,9 +83,10 @@ public final class Tidemark implements Extension {
   }
 
   /**
-   * Returns the node of a typed or classic actor system, and starts it on the first call without
-   * waiting for the cluster. If startup fails, the actor system is terminated, so that other nodes
-   * do not come to rely on a partly started process.
+   * Returns the node of a typed or classic actor system. The node normally starts with the actor
+   * system. Otherwise (see {@code tidemark.auto-start}), the first call starts it, without waiting
+   * for the cluster. If startup fails, the actor system is terminated, so that other nodes do not
+   * come to rely on a partly started process.
    *
    * @throws IllegalArgumentException if a setting is invalid. The message gives its path, its value
    *     and the allowed values
@@ -106,6 +108,7 @@ public final class Tidemark implements Extension {
    */
   public static void checkSettings(Config config) {
     TidemarkSettings.check(config);
+    HostSettingsCheck.check(config);
   }
 
   /**
@@ -136,7 +139,8 @@ public final class Tidemark implements Extension {
 
   /**
    * Returns whether the controller has accepted this node and has been heard from within the last
-   * six seconds. The result is false after the node has failed or stopped, and while the cluster is
+   * six seconds, and whether this node can run replicas, for which it must have joined the Akka
+   * cluster. The result is false after the node has failed or stopped, and while the cluster is
    * being restored from {@code tidemark.restore.from}. This method never blocks, so it is suitable
    * for readiness checks.
    */

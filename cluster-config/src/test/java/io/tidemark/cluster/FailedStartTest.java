@@ -40,7 +40,7 @@ class FailedStartTest {
         """
         include classpath("tidemark-node.conf")
         akka.coordinated-shutdown.exit-jvm = on
-        akka.remote.artery.canonical.port = %1$s
+        akka.remote.artery.canonical { hostname = "127.0.0.1", port = %1$s }
         tidemark.broker.id = 1
         tidemark.controller.voters = ["127.0.0.1:%1$s"]
         tidemark.storage.directory = "%2$s/below-a-file"

@@ -47,10 +47,11 @@ class MistakenIdentityTest {
                     dir.resolve("node-" + node).toString(),
                     "tidemark.controller.voters",
                     List.of("127.0.0.1:" + ports.get(0))))
-            .withFallback(ConfigFactory.parseResources("tidemark-node.conf"));
+            .withFallback(ConfigFactory.parseResources("tidemark-standalone.conf"));
     ActorSystem<Void> system =
         ActorSystem.create(Behaviors.empty(), "shop", ConfigFactory.load(config));
     started.add(system);
+    Tidemark.get(system).joinCluster(() -> {});
     return Tidemark.get(system);
   }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.internal.security.SecuritySettings;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -42,7 +43,7 @@ class SecuritySettingsTest {
       String host, String settings, String advice) {
     String message =
         assertThrows(
-                IllegalArgumentException.class, () -> Tidemark.checkSettings(node(host, settings)))
+                IllegalArgumentException.class, () -> TidemarkSettings.check(node(host, settings)))
             .getMessage();
 
     assertTrue(message.contains(advice) && !message.contains("hidden"), message);
@@ -58,7 +59,7 @@ class SecuritySettingsTest {
   void tls_or_the_setting_insecure_allows_any_address(String settings, int warnings) {
     Config config = node("10.0.0.1", settings);
 
-    Tidemark.checkSettings(config);
+    TidemarkSettings.check(config);
 
     assertEquals(warnings, SecuritySettings.from(config).checkExposure(config).size());
   }

@@ -93,7 +93,7 @@ class R2dbcApplicationTest {
     Files.writeString(
         directory.resolve("node.conf"),
         """
-        include required(classpath("tidemark-node.conf"))
+        include required(classpath("tidemark-standalone.conf"))
         include required(classpath("tidemark-journal.conf"))
         akka.loglevel = WARNING
         akka.remote.artery.canonical.port = %s

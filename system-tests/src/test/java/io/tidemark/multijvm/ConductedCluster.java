@@ -73,8 +73,7 @@ final class ConductedCluster implements AutoCloseable {
                       "tidemark.broker.id",
                       Integer.getInteger("multinode.index")))
               .withFallback(ConfigFactory.parseMap(settings))
-              .withFallback(ConfigFactory.parseResources("tidemark-quick-stop.conf"))
-              .withFallback(ConfigFactory.parseResources("tidemark-node.conf")));
+              .withFallback(ConfigFactory.parseResources("tidemark-standalone.conf")));
     }
   }
 

@@ -85,8 +85,6 @@ class OperatingExamplesTest {
     int port = FreePorts.find(1).get(0);
     return ConfigFactory.parseMap(
             Map.of(
-                "akka.actor.provider",
-                "cluster",
                 "akka.remote.artery.canonical.hostname",
                 "127.0.0.1",
                 "akka.remote.artery.canonical.port",
@@ -97,7 +95,7 @@ class OperatingExamplesTest {
                 List.of("127.0.0.1:" + port),
                 "tidemark.storage.directory",
                 directory.toString()))
-        .withFallback(ConfigFactory.load());
+        .withFallback(ConfigFactory.load("tidemark-node"));
   }
 
   @Test

@@ -73,6 +73,7 @@ public record TidemarkSettings(
   private static final String COMPRESSION = "akka.remote.artery.advanced.compression";
   private static final int PREFERRED_FRAME_BYTES = (1 << 20) + (64 << 10);
   private static final int LAG_TIME_WARNING_MS = 5_000;
+  private static final String RANDOM_PORT = ":0";
   private static final int MAX_URL = 1_000;
   private static final int FIRST_RANDOM_ID = 1_000_000_000;
 
@@ -129,6 +130,13 @@ public record TidemarkSettings(
         read.fail("tidemark.controller.voters", voter, allowed);
       }
       voters.add(address);
+    }
+    if (voters.stream().anyMatch(it -> it.endsWith(RANDOM_PORT))
+        && (voters.size() > 1 || config.getInt("akka.remote.artery.canonical.port") != 0)) {
+      read.fail(
+          "tidemark.controller.voters",
+          voters,
+          "fixed ports. Port 0 is only for a single voter with akka.remote.artery.canonical.port = 0");
     }
     int frame =
         (int)
@@ -258,6 +266,14 @@ public record TidemarkSettings(
                     FIRST_RANDOM_ID + Math.floorMod(systemUid, FIRST_RANDOM_ID))));
   }
 
+  /** Replaces a single voter on port 0 with the address that the actor system has bound. */
+  public static Config withBoundAddress(Config config, String address) {
+    return from(config).voters().stream().anyMatch(it -> it.endsWith(RANDOM_PORT))
+        ? config.withValue(
+            "tidemark.controller.voters", ConfigValueFactory.fromIterable(List.of(address)))
+        : config;
+  }
+
   private static Duration raiseFeatureLevelAfter(SettingsReader read) {
     String path = "tidemark.controller.raise-feature-level-after";
     return read.text(path).equals("off")
@@ -338,7 +354,7 @@ public record TidemarkSettings(
     List<String> warnings = new ArrayList<>();
     if (maxMessageBytes < PREFERRED_FRAME_BYTES) {
       warnings.add(
-          "%s and %s allow %s bytes, so records above that are refused; set both to 2 MiB for records of 1 MiB"
+          "%s and %s allow %s bytes, so records above that are refused; set both to at least 1088 KiB for records of 1 MiB"
               .formatted(FRAME, LARGE_FRAME, maxMessageBytes));
     }
     if (compressesHeaders && voters.size() > 1) {

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.cluster.Tidemark;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -123,7 +122,7 @@ class TidemarkSettingsTest {
     IllegalArgumentException refused =
         assertThrows(
             IllegalArgumentException.class,
-            () -> Tidemark.checkSettings(config("tidemark.replication.flsh = os")));
+            () -> TidemarkSettings.check(config("tidemark.replication.flsh = os")));
 
     assertEquals(
         "tidemark.replication.flsh is not a setting; did you mean tidemark.replication.flush?",
@@ -135,7 +134,7 @@ class TidemarkSettingsTest {
     IllegalArgumentException refused =
         assertThrows(
             IllegalArgumentException.class,
-            () -> Tidemark.checkSettings(config("tidemark.consumer.prefetch = 0")));
+            () -> TidemarkSettings.check(config("tidemark.consumer.prefetch = 0")));
 
     assertTrue(refused.getMessage().contains("tidemark.consumer.prefetch"), refused.getMessage());
   }

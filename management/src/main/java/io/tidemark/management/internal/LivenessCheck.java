@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * A liveness check for Akka Management. {@code reference.conf} of this module registers it.
+ * A liveness check for Akka Management. {@code tidemark-node.conf} registers it.
  *
  * <p>It fails once this node has failed, and needs a restart. It does not fail while the node waits
  * for other nodes.

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 
 /**
  * A readiness check for Akka Management. It asks no other node, so it answers at once. {@code
- * reference.conf} of this module registers it.
+ * tidemark-node.conf} registers it.
  *
  * <p>A node is ready while the controller has accepted it and works, and it is not waiting for its
  * vote. Once since its start, all its replicas must have run, and been in sync. Those in sync must

@@ -11,6 +11,9 @@ final class ArterySettings {
   static final String FRAME = "akka.remote.artery.advanced.maximum-frame-size";
   private static final String LARGE_FRAME = "akka.remote.artery.advanced.maximum-large-frame-size";
 
+  /** Akka's default for large frames, which a client without settings of its own assumes. */
+  private static final int DEFAULT_FRAME_BYTES = 2 << 20;
+
   private ArterySettings() {}
 
   /**
@@ -43,5 +46,10 @@ final class ArterySettings {
    */
   static int frameBytes(Config config) {
     return (int) Math.max(config.getBytes(FRAME), config.getBytes(LARGE_FRAME));
+  }
+
+  /** The largest frame that Tidemark's own connections accept. */
+  static int acceptedFrameBytes(Config config) {
+    return Math.max(frameBytes(config), DEFAULT_FRAME_BYTES);
   }
 }

@@ -207,7 +207,7 @@ public final class ConnectionsExtension implements Extension {
    */
   public void serveClients(
       PortListener listener, Function<Executor, ClientRequestHandler> services) {
-    int frameBytes = ArterySettings.frameBytes(config);
+    int frameBytes = ArterySettings.acceptedFrameBytes(config);
     ClientMemoryLimiter memory =
         new ClientMemoryLimiter(
             MemoryBudgetExtension.of(classic).open(MemoryCategory.REQUESTS, "client-port"),

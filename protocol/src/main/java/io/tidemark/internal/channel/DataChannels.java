@@ -111,7 +111,7 @@ public final class DataChannels implements Extension, ActorMessageSender {
             MemoryBudgetExtension.of(system).open(MemoryCategory.TAIL_CACHE, "spare frames"));
     this.connections =
         self.hasGlobalScope() && isEnabled(config) ? ConnectionsExtension.get(system) : null;
-    this.maxFrameBytes = ArterySettings.frameBytes(config);
+    this.maxFrameBytes = ArterySettings.acceptedFrameBytes(config);
     if (connections != null) {
       askers.expireOn(connections.dataLoop());
       parkedFollowers.expireOn(connections.dataLoop());

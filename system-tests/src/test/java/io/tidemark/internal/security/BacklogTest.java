@@ -64,7 +64,7 @@ class BacklogTest {
           Tidemark.get(
               system(
                   own.withFallback(ConfigFactory.parseMap(security.ofNode()))
-                      .withFallback(ConfigFactory.parseResources("tidemark-node.conf"))));
+                      .withFallback(ConfigFactory.parseResources("tidemark-standalone.conf"))));
       node.joinCluster(() -> {});
       ActorSystem<Void> outside = system(security.ofClient(ClusterSecurity.ADMIN));
       TidemarkClient client = TidemarkClient.connect(outside, List.of(node.clientAddress()));

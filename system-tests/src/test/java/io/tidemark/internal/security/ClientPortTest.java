@@ -73,7 +73,7 @@ class ClientPortTest {
     ClusterSecurity security = new ClusterSecurity(ClusterSecurity.Mode.SECRET, dir);
     String settings =
         """
-        include classpath("tidemark-node.conf")
+        include classpath("tidemark-standalone.conf")
         akka.remote.artery.canonical.port = %s
         akka.coordinated-shutdown.run-by-actor-system-terminate = off
         akka.cluster.sharding.retry-interval = 100 ms

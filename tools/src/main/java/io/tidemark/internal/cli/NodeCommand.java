@@ -265,8 +265,7 @@ final class NodeCommand implements Callable<Integer> {
     seeds.forEach(this::checkSeed);
     Config defaults =
         ConfigFactory.parseMap(Map.of("tidemark.controller.voters", seeds))
-            .withFallback(ConfigFactory.parseResources("tidemark-quick-stop.conf"))
-            .withFallback(ConfigFactory.parseResources("tidemark-node.conf"));
+            .withFallback(ConfigFactory.parseResources("tidemark-standalone.conf"));
     try {
       Config all =
           ConfigFactory.parseMap(own)

@@ -179,7 +179,8 @@ class SecondClusterTest {
         new akka.cluster.typed.JoinSeedNodes(voters.stream().map(ActorSystem::address).toList());
 
     awaitWarning("forms no Akka cluster", () -> Cluster.get(stranger).manager().tell(seeds));
-    awaitWarning("ignores another node", () -> await(Tidemark.get(stranger).whenReady()));
+    awaitWarning(
+        "ignores another node", () -> await(Tidemark.get(stranger).client().describeCluster()));
 
     assertEquals(MemberStatus.removed(), Cluster.get(stranger).selfMember().status());
     assertClientStays();

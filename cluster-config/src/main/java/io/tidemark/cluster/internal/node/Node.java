@@ -14,6 +14,7 @@ import akka.cluster.typed.Cluster;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.internal.NodeOwnedClient;
 import io.tidemark.cluster.internal.FailoverHistory;
+import io.tidemark.cluster.internal.HostSettingsCheck;
 import io.tidemark.cluster.internal.NodeMetadataCache;
 import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.cluster.internal.PeerCrashDetector;
@@ -140,9 +141,14 @@ public final class Node implements Extension {
   private Node(ActorSystem<?> system) {
     this.system = system;
     TidemarkSettings.check(system.settings().config());
+    HostSettingsCheck.check(system.settings().config());
+    HostSettingsCheck.warnings(system.settings().config()).forEach(LOG::warn);
+    UniqueAddress unique = Cluster.get(system).selfMember().uniqueAddress();
+    this.address = BrokerShardAllocationStrategy.hostPort(unique.address());
     this.settings =
         TidemarkSettings.from(
-            system.settings().config(), Cluster.get(system).selfMember().uniqueAddress().longUid());
+            TidemarkSettings.withBoundAddress(system.settings().config(), address),
+            unique.longUid());
     settings.warnings().forEach(LOG::warn);
     SecuritySettings security = SecuritySettings.from(system.settings().config());
     security.checkExposure(system.settings().config()).forEach(LOG::warn);
@@ -155,9 +161,7 @@ public final class Node implements Extension {
     this.directory = new NodeDirectory(system, storage.directory(), failed);
     directory.requireNoDuplicate();
     List<PartitionId> lost = ReplicaDataLossCheck.in(storage, settings.brokerId());
-    UniqueAddress unique = Cluster.get(system).selfMember().uniqueAddress();
     this.incarnation = new UUID(UUID.randomUUID().getMostSignificantBits(), unique.longUid());
-    this.address = BrokerShardAllocationStrategy.hostPort(unique.address());
     if (!settings.hasStorage() && settings.voters().contains(address)) {
       throw new IllegalArgumentException(
           "tidemark.broker.storage is off, but tidemark.controller.voters lists this node, %s; a voter needs storage"
@@ -233,6 +237,7 @@ public final class Node implements Extension {
                 new ControlledShutdown(system, actor, settings.brokerId())
                     .run(this::isLastOfVoters)
                     .whenComplete((done, failure) -> replicas.stopStarting()));
+    replicas.whenStartable().thenRun(this::reportReady);
     lifecycleLogger.startWaitsFor(this::awaitedForStart);
   }
 
@@ -280,9 +285,12 @@ public final class Node implements Extension {
     return settings.brokerId();
   }
 
-  /** Whether the controller has accepted this node, and the node knows a controller. */
+  /** Whether the controller has accepted this node, is reachable, and replicas can run here. */
   public boolean isReady() {
-    return metadataCache.isReady() && !failureMonitor.hasFailed() && !isTerminated();
+    return metadataCache.isReady()
+        && replicas.canStart()
+        && !failureMonitor.hasFailed()
+        && !isTerminated();
   }
 
   /** The metadata cache outlives the actor system, and keeps describing the node as it last ran. */
@@ -343,14 +351,20 @@ public final class Node implements Extension {
     if (metadataCache.image().backups().isClosed()) {
       return "the restore from tidemark.restore.from, which 'tidemark status' shows";
     }
-    if (!ready.isDone()) {
+    if (!ready.isDone() && !metadataCache.isReady()) {
       String controller = metadataCache.controllerAddress();
       return controller == null
           ? "a controller, which the voters %s must elect".formatted(voterAddresses())
           : "the controller at %s to accept it".formatted(controller);
     }
     if (!isMember()) {
-      return "the Akka cluster to let it join";
+      return "the Akka cluster to let it join. Until then, no replica, state machine or persistent"
+          + " actor can recover here. Join through seed nodes, Cluster Bootstrap or"
+          + " Tidemark.joinCluster, and do not wait for Tidemark before joining";
+    }
+    if (!replicas.canStart()) {
+      return "the shard coordinator of the replicas, which runs on the oldest member with the role"
+          + " 'tidemark'. Check that all members with this role are reachable and run a node";
     }
     return runsAllReplicas() ? null : "its replicas to start and recover their logs";
   }

@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.replica;
 
+import akka.Done;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
@@ -30,6 +31,8 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /**
  * Sets up a node's partition replicas and its member of the controller quorum, and gives them the
@@ -50,6 +53,7 @@ public final class NodeReplicas {
   private final LocalReplicas running = new LocalReplicas();
   private final PeerRequestRouter peers;
   private final TieredRecordsCheck tiered;
+  private final CompletableFuture<Done> startable = new CompletableFuture<>();
 
   /** Null without an object store. */
   private final NodeObjectStore archive;
@@ -105,6 +109,16 @@ public final class NodeReplicas {
                 .orElse(settings.throttledRate()));
     throttle.fromLeaders().setRate(receiving.orElse(settings.throttledRate()));
     throttle.moves().setRate(receiving.orElse(settings.reassignmentRate()));
+  }
+
+  /** Whether this node has joined the Akka cluster and reached the replicas' shard coordinator. */
+  public boolean canStart() {
+    return startable.isDone();
+  }
+
+  /** Completes when {@link #canStart} becomes true. */
+  public CompletionStage<Done> whenStartable() {
+    return startable;
   }
 
   /** Whether each replica of this node runs, and has recovered its log. */
@@ -177,7 +191,8 @@ public final class NodeReplicas {
         ReplicaSharding.start(
             system,
             metadataCache::image,
-            partition -> PartitionReplica.create(replicas, partition));
+            partition -> PartitionReplica.create(replicas, partition),
+            () -> startable.complete(Done.getInstance()));
     UUID directoryId = storage.directory().directoryId();
     return ControllerReplica.create(
         new ControllerReplica.Setup(

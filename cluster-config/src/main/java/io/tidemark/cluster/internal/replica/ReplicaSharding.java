@@ -14,12 +14,15 @@ import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import akka.cluster.typed.Cluster;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.cluster.internal.HostSettingsCheck;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.actor.PartitionReplica;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
@@ -33,14 +36,17 @@ import java.util.regex.Pattern;
  * <p>The uid is that of the node's actor system, so a node gets a new shard when it restarts.
  * Reusing the old shard after a crash would delay the replicas until the split brain resolver's
  * removal margin had passed.
+ *
+ * <p>The shard type has its own cluster role. Its coordinator therefore runs on the oldest Tidemark
+ * node, even if an older member has no Tidemark, and the application's shard types are unaffected.
  */
 public final class ReplicaSharding {
   public static final EntityTypeKey<ReplicaMessage> KEY =
       EntityTypeKey.create(ReplicaMessage.class, "tidemark-replica");
 
   /**
-   * The application's settings must not make the replicas depend on its journal or its leases. Its
-   * role and its timeouts still apply.
+   * The application's settings must not make the replicas depend on its journal or its leases. Nor
+   * may its sharding role decide where their coordinator runs.
    */
   private static final Config OWN_SETTINGS =
       ConfigFactory.parseString(
@@ -49,11 +55,27 @@ public final class ReplicaSharding {
           remember-entities-store = ddata
           state-store-mode = ddata
           use-lease = ""
+          coordinator-singleton-role-override = on
           coordinator-singleton.use-lease = ""
           """);
 
+  /**
+   * Akka delays a new coordinator so that no entity runs on two nodes. A replica can run only in
+   * one process anyway. Zero would select the downing provider's margin, 20 s by default.
+   */
+  private static final Duration REMOVAL_MARGIN = Duration.ofMillis(1);
+
+  /** The default size of a shard region's own buffer. */
+  private static final int MAX_EARLY_MESSAGES = 100_000;
+
   private final ActorRef<ShardingEnvelope<ReplicaMessage>> region;
   private final String incarnation;
+
+  /**
+   * Messages wait here until the region has registered, because the region would warn about them
+   * during an ordinary start. Null afterwards. Guarded by this object.
+   */
+  private List<ShardingEnvelope<ReplicaMessage>> early = new ArrayList<>();
 
   private ReplicaSharding(ActorRef<ShardingEnvelope<ReplicaMessage>> region, long uid) {
     this.region = region;
@@ -67,11 +89,16 @@ public final class ReplicaSharding {
   static ReplicaSharding start(
       ActorSystem<?> system,
       Supplier<MetadataImage> image,
-      Function<PartitionId, Behavior<ReplicaMessage>> replica) {
+      Function<PartitionId, Behavior<ReplicaMessage>> replica,
+      Runnable onRegistered) {
     Config inherited = system.settings().config().getConfig("akka.cluster.sharding");
     ClusterShardingSettings settings =
         ClusterShardingSettings.fromConfig(OWN_SETTINGS.withFallback(inherited))
+            .withRole(HostSettingsCheck.ROLE)
             .withNoPassivationStrategy();
+    settings =
+        settings.withCoordinatorSingletonSettings(
+            settings.coordinatorSingletonSettings().withRemovalMargin(REMOVAL_MARGIN));
     ActorRef<ShardingEnvelope<ReplicaMessage>> region =
         ClusterSharding.get(system)
             .init(
@@ -87,15 +114,30 @@ public final class ReplicaSharding {
                     .withAllocationStrategy(
                         new BrokerShardAllocationStrategy(Adapter.toClassic(system), image)));
     FatalFailureMonitor.get(system).watch(Adapter.toClassic(region));
-    return new ReplicaSharding(region, Cluster.get(system).selfMember().uniqueAddress().longUid());
+    var sharding =
+        new ReplicaSharding(region, Cluster.get(system).selfMember().uniqueAddress().longUid());
+    var coordinator = new ReplicaCoordinator(system.classicSystem(), Adapter.toClassic(region));
+    coordinator.whenRegistered().thenRun(sharding::sendEarlyMessages).thenRun(onRegistered);
+    coordinator.stopWithLastNodes();
+    return sharding;
+  }
+
+  private synchronized void sendEarlyMessages() {
+    early.forEach(region::tell);
+    early = null;
   }
 
   /**
    * @param broker the one on this node
    */
-  void tell(PartitionId partition, int broker, ReplicaMessage message) {
+  synchronized void tell(PartitionId partition, int broker, ReplicaMessage message) {
     String replica = PartitionReplica.persistenceId(partition, broker);
-    region.tell(new ShardingEnvelope<>(replica + incarnation, message));
+    var envelope = new ShardingEnvelope<>(replica + incarnation, message);
+    if (early == null) {
+      region.tell(envelope);
+    } else if (early.size() < MAX_EARLY_MESSAGES) {
+      early.add(envelope);
+    }
   }
 
   /** The partitions among these persistence ids that have a replica of this broker. */

@@ -17,6 +17,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -176,13 +177,25 @@ public final class DurableFiles {
       throws IOException {
     long at = position;
     while (bytes.hasRemaining()) {
-      at += channel.write(bytes, at);
+      long start = at;
+      at += DirectMemory.transfer(bytes, (slice, done) -> channel.write(slice, start + done));
     }
   }
 
   /** Reads a whole file. */
   public static byte[] read(Path file) throws IOException {
-    return UnreadableFileException.reading(file, 0, () -> Files.readAllBytes(file));
+    return UnreadableFileException.reading(file, 0, () -> readAllBytes(file));
+  }
+
+  /**
+   * Like {@link Files#readAllBytes}, which would take as much direct memory as the file is long.
+   */
+  public static byte[] readAllBytes(Path file) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+      ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(channel.size()));
+      readFully(channel, bytes, 0);
+      return bytes.hasRemaining() ? Arrays.copyOf(bytes.array(), bytes.position()) : bytes.array();
+    }
   }
 
   /** Reads from the position until the buffer is full or the file ends. */
@@ -190,7 +203,8 @@ public final class DurableFiles {
       throws IOException {
     long at = position;
     while (into.hasRemaining()) {
-      int read = channel.read(into, at);
+      long start = at;
+      int read = DirectMemory.transfer(into, (slice, done) -> channel.read(slice, start + done));
       if (read < 0) {
         return;
       }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.log;
 
+import io.tidemark.internal.journal.files.DirectMemory;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -13,7 +14,7 @@ final class ReadBufferPool {
   private static final int BYTES = (1 << 20) + (8 << 10);
 
   /** Further readers at the same time get a buffer on the heap. */
-  private static final int MAX_BUFFERS = 8;
+  private static final int MAX_BUFFERS = DirectMemory.IS_SCARCE ? 0 : 8;
 
   private static final int HEAP_BYTES = 128 << 10;
 

@@ -74,7 +74,7 @@ public final class IndexFile {
   public static void load(Segment segment) {
     ByteBuffer bytes;
     try {
-      bytes = ByteBuffer.wrap(Files.readAllBytes(SegmentFiles.indexOf(segment.file)));
+      bytes = ByteBuffer.wrap(DurableFiles.readAllBytes(SegmentFiles.indexOf(segment.file)));
     } catch (NoSuchFileException e) {
       return;
     } catch (IOException e) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.segment;
 
+import io.tidemark.internal.journal.files.DirectMemory;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -7,7 +8,8 @@ import java.util.List;
 
 /**
  * A pool of direct buffers. An event is serialized into such a buffer and written from it. Buffers
- * above 4 MiB are heap buffers, as are all buffers when the pool is exhausted.
+ * above 4 MiB are heap buffers, as are all buffers when the pool is exhausted or direct memory is
+ * scarce.
  */
 public final class WriteBufferPool {
   private static final int SMALLEST = 4 * 1024;
@@ -19,7 +21,7 @@ public final class WriteBufferPool {
 
   /** Creates a pool of at most this many bytes. */
   public WriteBufferPool(long limit) {
-    this.limit = limit;
+    this.limit = DirectMemory.IS_SCARCE ? 0 : limit;
     for (int i = 0; i < CLASSES; i++) {
       free.add(new ArrayDeque<>());
     }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.read;
 
+import io.tidemark.internal.journal.files.DirectMemory;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.BatchesCleaned;
@@ -213,7 +214,11 @@ public final class SingleBatchReader {
       }
       ByteBuffer bytes = ByteBuffer.allocate(lengths[i]);
       try {
-        file.transfer(starts[i], lengths[i], (channel, at, count) -> channel.read(bytes, at));
+        file.transfer(
+            starts[i],
+            lengths[i],
+            (channel, at, count) ->
+                DirectMemory.transfer(bytes, (slice, done) -> channel.read(slice, at + done)));
         RecordBatch batch = RecordBatch.at(bytes.flip(), 0);
         boolean covers = batch.baseOffset() == offsets[i] && offset < batch.nextOffset();
         return covers && batch.checksumMatches() ? batch : null;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.channel.socket;
 
+import io.tidemark.internal.journal.files.DirectMemory;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,7 +19,7 @@ final class FrameReader {
 
   /** Empty after each read, so that all connections of a thread share it. */
   private static final ThreadLocal<ByteBuffer> BUFFER =
-      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(BUFFER_BYTES));
+      ThreadLocal.withInitial(() -> DirectMemory.allocate(BUFFER_BYTES));
 
   /** Reads as a channel does. */
   interface Source {

@@ -1,6 +1,7 @@
 package io.tidemark.internal.channel.socket;
 
 import io.tidemark.internal.channel.socket.FrameFormat.Frame;
+import io.tidemark.internal.journal.files.DirectMemory;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.security.ConnectionLimits;
@@ -95,10 +96,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     this.tls = tls;
     this.faults = faults;
     this.writeQueue = new SocketWriteQueue(socket, tls);
-    this.frameReader =
-        new FrameReader(
-            tls == null ? socket::read : plain -> tls.read(socket::read, plain),
-            ConnectionLimits.GREETING_BYTES);
+    this.frameReader = new FrameReader(sourceOf(socket, tls), ConnectionLimits.GREETING_BYTES);
   }
 
   /** Must be called first. */
@@ -381,5 +379,11 @@ public final class FramedConnection implements SelectorLoop.Selectable {
 
   public TlsSession tls() {
     return tls;
+  }
+
+  private static FrameReader.Source sourceOf(SocketChannel socket, TlsSession tls) {
+    DirectMemory.Transfer read = (slice, done) -> socket.read(slice);
+    FrameReader.Source raw = buffer -> DirectMemory.transfer(buffer, read);
+    return tls == null ? raw : plain -> tls.read(raw, plain);
   }
 }

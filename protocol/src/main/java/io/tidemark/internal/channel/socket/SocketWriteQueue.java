@@ -1,6 +1,7 @@
 package io.tidemark.internal.channel.socket;
 
 import io.tidemark.internal.channel.socket.FrameFormat.Frame;
+import io.tidemark.internal.journal.files.DirectMemory;
 import io.tidemark.internal.record.FileRegion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -31,7 +32,7 @@ public final class SocketWriteQueue {
 
   /** Shared by all connections that a thread writes to, so that an idle one needs no memory. */
   private static final ThreadLocal<ByteBuffer> BUFFER =
-      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(FrameReader.BUFFER_BYTES));
+      ThreadLocal.withInitial(() -> DirectMemory.allocate(FrameReader.BUFFER_BYTES));
 
   /** Maximum number of bytes that a sender writes before it continues its own work. */
   private static final int SENDER_BYTES = 1 << 20;
@@ -122,7 +123,7 @@ public final class SocketWriteQueue {
 
   private boolean write() throws IOException {
     if (unsent.hasRemaining()) {
-      socket.write(unsent);
+      send(unsent);
       if (unsent.hasRemaining()) {
         return false;
       }
@@ -140,13 +141,17 @@ public final class SocketWriteQueue {
         continue;
       }
       ByteBuffer bytes = tls == null ? fill() : tls.encrypt(fill());
-      written += socket.write(bytes);
+      written += send(bytes);
       if (bytes.hasRemaining()) {
         unsent = FrameFormat.copy(bytes);
         return false;
       }
     }
     return current == null && queue.isEmpty();
+  }
+
+  private int send(ByteBuffer bytes) throws IOException {
+    return DirectMemory.transfer(bytes, (slice, done) -> socket.write(slice));
   }
 
   private boolean isAtRegions() {
@@ -185,8 +190,9 @@ public final class SocketWriteQueue {
   private static long readFile(FileChannel file, long position, long count) throws IOException {
     ByteBuffer buffer = BUFFER.get();
     int read =
-        file.read(
-            buffer.limit((int) Math.min(buffer.capacity(), buffer.position() + count)), position);
+        DirectMemory.transfer(
+            buffer.limit((int) Math.min(buffer.capacity(), buffer.position() + count)),
+            (slice, done) -> file.read(slice, position + done));
     buffer.limit(buffer.capacity());
     return read;
   }

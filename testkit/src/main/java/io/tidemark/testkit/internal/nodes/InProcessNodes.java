@@ -148,8 +148,7 @@ public final class InProcessNodes {
         .withFallback(testMode)
         .withFallback(ConfigFactory.parseResources(LIGHT))
         .withFallback(ConfigFactory.parseResources("tidemark-testkit.conf"))
-        .withFallback(ConfigFactory.parseResources("tidemark-quick-stop.conf"))
-        .withFallback(ConfigFactory.parseResources("tidemark-node.conf"))
+        .withFallback(ConfigFactory.parseResources("tidemark-standalone.conf"))
         .withFallback(defaults());
   }
 

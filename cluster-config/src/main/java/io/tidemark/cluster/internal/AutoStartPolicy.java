@@ -1,0 +1,57 @@
+package io.tidemark.cluster.internal;
+
+import com.typesafe.config.Config;
+import io.tidemark.internal.settings.SettingsReader;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Decides whether a node starts together with its actor system. An application's unit tests often
+ * load the production {@code application.conf}, and must not open a data directory or wait for
+ * voters. This class recognizes such tests by their journal, their provider or their test kit.
+ */
+public final class AutoStartPolicy {
+  private AutoStartPolicy() {}
+
+  /**
+   * Returns why no node should start, or nothing if one should. Call it on the thread that creates
+   * the actor system.
+   */
+  public static Optional<String> reasonToSkip(Config config) {
+    return switch (mode(config)) {
+      case "on" -> Optional.empty();
+      case "off" -> Optional.of("tidemark.auto-start is off");
+      default -> signOfUnitTest(config);
+    };
+  }
+
+  static String mode(Config config) {
+    return new SettingsReader(config).oneOf("tidemark.auto-start", List.of("auto", "on", "off"));
+  }
+
+  private static Optional<String> signOfUnitTest(Config config) {
+    if (!HostSettingsCheck.isClustered(config)) {
+      return Optional.of("akka.actor.provider is not cluster");
+    }
+    if (hasTestJournal(config) || isTestPlugin(config, "akka.persistence.state.plugin")) {
+      return Optional.of("the default persistence plugin is one for tests");
+    }
+    // ActorTestKit leaves no trace in the configuration. Its jar proves nothing either, because
+    // Akka Projections brings it into production.
+    boolean isTestKit =
+        StackWalker.getInstance()
+            .walk(all -> all.anyMatch(it -> it.getClassName().contains(".actor.testkit.typed.")));
+    return isTestKit ? Optional.of("ActorTestKit has created it") : Optional.empty();
+  }
+
+  /** Returns whether the default journal is Akka's in-memory journal or PersistenceTestKit's. */
+  public static boolean hasTestJournal(Config config) {
+    return isTestPlugin(config, "akka.persistence.journal.plugin");
+  }
+
+  private static boolean isTestPlugin(Config config, String path) {
+    String plugin = config.getString(path);
+    return plugin.equals("akka.persistence.journal.inmem")
+        || plugin.startsWith("akka.persistence.testkit.");
+  }
+}

@@ -1,0 +1,108 @@
+package io.tidemark.cluster.internal.replica;
+
+import akka.Done;
+import akka.actor.ActorRef;
+import akka.actor.ActorSystem;
+import akka.actor.Cancellable;
+import akka.actor.CoordinatedShutdown;
+import akka.cluster.Cluster;
+import akka.cluster.Member;
+import akka.cluster.MemberStatus;
+import akka.cluster.sharding.ShardRegion;
+import akka.pattern.Patterns;
+import io.tidemark.cluster.internal.HostSettingsCheck;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/**
+ * Follows Akka's shard coordinator for the replicas while a node starts and stops. Akka publishes
+ * no events about a coordinator, so this class polls during those two periods.
+ */
+final class ReplicaCoordinator {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  private final ActorSystem system;
+  private final Cluster cluster;
+  private final ActorRef region;
+
+  ReplicaCoordinator(ActorSystem system, ActorRef region) {
+    this.system = system;
+    this.cluster = Cluster.get(system);
+    this.region = region;
+  }
+
+  /** Completes when the coordinator knows this node's shard region, so that replicas can start. */
+  CompletionStage<Done> whenRegistered() {
+    // An unregistered region answers by itself, so waiting causes no network traffic.
+    return poll(
+        registered ->
+            Patterns.ask(region, ShardRegion.getCurrentRegionsInstance(), TIMEOUT)
+                .thenAccept(
+                    reply -> {
+                      if (reply instanceof ShardRegion.CurrentRegions current
+                          && current.getRegions().contains(cluster.selfAddress())) {
+                        registered.complete(Done.getInstance());
+                      }
+                    }));
+  }
+
+  /**
+   * Stops a coordinator on this node during shutdown if all other nodes are leaving too. Akka would
+   * offer it to a successor that never takes it, until the phase times out after 10 s.
+   */
+  void stopWithLastNodes() {
+    String manager = region.path().toStringWithoutAddress() + "Coordinator";
+    CoordinatedShutdown.get(system)
+        .addTask(
+            CoordinatedShutdown.PhaseClusterExiting(),
+            "tidemark-stop-coordinator",
+            () -> {
+              poll(found -> findWithoutSuccessor(manager, found)).thenRun(() -> handOver(manager));
+              return CompletableFuture.completedFuture(Done.getInstance());
+            });
+  }
+
+  private void findWithoutSuccessor(String manager, CompletableFuture<Done> found) {
+    int nodes = 0;
+    for (Member member : cluster.state().getMembers()) {
+      if (member.hasRole(HostSettingsCheck.ROLE)) {
+        if (member.status().equals(MemberStatus.up())) {
+          return;
+        }
+        nodes++;
+      }
+    }
+    // Akka does not wait on a single node.
+    if (nodes > 1) {
+      system
+          .actorSelection(manager + "/singleton")
+          .resolveOne(TIMEOUT)
+          .thenRun(() -> found.complete(Done.getInstance()));
+    }
+  }
+
+  private void handOver(String manager) {
+    system
+        .actorSelection(manager)
+        .tell(
+            akka.cluster.singleton.ClusterSingletonManager$Internal$HandOverToMe$.MODULE$,
+            ActorRef.noSender());
+  }
+
+  /** Repeats the attempt until it completes the result, or the actor system terminates. */
+  private CompletionStage<Done> poll(Consumer<CompletableFuture<Done>> attempt) {
+    CompletableFuture<Done> result = new CompletableFuture<>();
+    Cancellable timer =
+        system
+            .scheduler()
+            .scheduleWithFixedDelay(
+                Duration.ZERO,
+                POLL_INTERVAL,
+                () -> attempt.accept(result),
+                system.dispatchers().lookup("tidemark.control-dispatcher"));
+    return result.whenComplete((done, failure) -> timer.cancel());
+  }
+}

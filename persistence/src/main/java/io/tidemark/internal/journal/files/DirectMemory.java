@@ -1,0 +1,72 @@
+package io.tidemark.internal.journal.files;
+
+import com.typesafe.config.ConfigValueFactory;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * Keeps file and socket I/O within a small {@code -XX:MaxDirectMemorySize}, such as the 10 MB that
+ * buildpacks set. Akka's transport needs most of that, and exits the JVM if it gets none.
+ *
+ * <p>Under such a limit, Tidemark's buffers are on the heap. That alone is not enough, because the
+ * JDK copies a heap buffer through a direct buffer of the same size, which each thread then keeps.
+ * So heap buffers are also read and written in small slices.
+ */
+public final class DirectMemory {
+  private static final String OPTION = "-XX:MaxDirectMemorySize=";
+
+  /** In bytes, or {@link Long#MAX_VALUE} if the JVM was given no limit. */
+  public static final long LIMIT =
+      limitIn(ManagementFactory.getRuntimeMXBean().getInputArguments());
+
+  /** Whether the limit is too small for Tidemark's buffer pools at their default sizes. */
+  public static final boolean IS_SCARCE = LIMIT < 256 << 20;
+
+  private static final int SLICE_BYTES = 16 << 10;
+
+  /** One read or write of a channel. */
+  public interface Transfer {
+    /**
+     * @param done how many bytes earlier slices have transferred
+     */
+    int apply(ByteBuffer slice, int done) throws IOException;
+  }
+
+  private DirectMemory() {}
+
+  static long limitIn(List<String> jvmOptions) {
+    return jvmOptions.stream()
+        .filter(it -> it.matches(OPTION + "[0-9]+[kKmMgGtT]?"))
+        .map(it -> ConfigValueFactory.fromAnyRef(it.substring(OPTION.length())))
+        .map(it -> it.atKey("limit").getBytes("limit"))
+        .reduce((earlier, later) -> later)
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /** Returns a direct buffer, or a heap buffer if direct memory is scarce. */
+  public static ByteBuffer allocate(int bytes) {
+    return IS_SCARCE ? ByteBuffer.allocate(bytes) : ByteBuffer.allocateDirect(bytes);
+  }
+
+  /** Has the effect and the result of one read or write of the whole buffer. */
+  public static int transfer(ByteBuffer buffer, Transfer transfer) throws IOException {
+    return IS_SCARCE ? inSlices(buffer, transfer) : transfer.apply(buffer, 0);
+  }
+
+  static int inSlices(ByteBuffer buffer, Transfer transfer) throws IOException {
+    int done = 0;
+    int bytes = SLICE_BYTES;
+    while (bytes == SLICE_BYTES && buffer.hasRemaining()) {
+      ByteBuffer slice = buffer.slice(buffer.position(), Math.min(SLICE_BYTES, buffer.remaining()));
+      bytes = transfer.apply(slice, done);
+      if (bytes < 0) {
+        return done == 0 ? bytes : done;
+      }
+      buffer.position(buffer.position() + bytes);
+      done += bytes;
+    }
+    return done;
+  }
+}
