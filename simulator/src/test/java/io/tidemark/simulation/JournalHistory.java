@@ -61,7 +61,7 @@ public final class JournalHistory {
     return this;
   }
 
-  long end() {
+  public long end() {
     return end;
   }
 

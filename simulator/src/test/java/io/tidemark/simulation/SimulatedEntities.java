@@ -236,7 +236,7 @@ public final class SimulatedEntities {
     return ended(
             "recover",
             actor(id)
-                .recover(events, snapshot)
+                .recover(events, snapshot, Optional.empty())
                 .thenCompose(
                     head ->
                         readAll(events.replay(id, head, 1, Long.MAX_VALUE), found)
@@ -280,7 +280,7 @@ public final class SimulatedEntities {
     return ended(
         "load",
         snapshots
-            .load(id, SnapshotRange.ALL)
+            .loadForRecovery(id, SnapshotRange.ALL, heads -> {})
             .thenApply(it -> it.map(s -> JournalHistory.textOf(s.state())).orElse("")),
         text -> require(stream, floor, text, SimulatedEntities::lastItem));
   }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.client.internal.core.session.SessionCore;
 import io.tidemark.client.internal.core.session.SessionOperation;
+import io.tidemark.cluster.internal.journal.EntityHeads;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalPartitions;
 import io.tidemark.cluster.internal.journal.JournalTopic;
@@ -26,6 +27,7 @@ import io.tidemark.internal.stream.StreamWalk;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -74,18 +76,37 @@ public final class SimulatedJournalClient
 
   @Override
   public CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command) {
-    return leaders
-        .computeIfAbsent(
-            partition,
-            key ->
-                new CommandDeadlines(
-                    () -> sim.now, it -> call(Kind.COMMANDS, partition, it.encode())))
-        .run(command, timeoutNanos);
+    return deadlines(partition).run(command, timeoutNanos);
+  }
+
+  private CommandDeadlines deadlines(int partition) {
+    return leaders.computeIfAbsent(
+        partition,
+        key ->
+            new CommandDeadlines(() -> sim.now, it -> call(Kind.COMMANDS, partition, it.encode())));
   }
 
   @Override
   public JournalTopic journal() {
     return JournalTopic.DEFAULT;
+  }
+
+  @Override
+  public CompletionStage<Optional<EntityHeads>> settledHeads(int partition, String persistenceId) {
+    return deadlines(partition)
+        .readHeads(() -> askForHeads(Kind.READ_LEADER, partition, persistenceId))
+        .thenApply(
+            heads -> {
+              sim.coverage.count(
+                  heads.isPresent() ? "journal-heads-read" : "journal-heads-unsettled");
+              return heads;
+            });
+  }
+
+  public CompletionStage<Optional<EntityHeads>> askForHeads(
+      Kind kind, int partition, String persistenceId) {
+    return call(kind, partition, EntityHeads.query(persistenceId), 0)
+        .thenApply(EntityHeads::decode);
   }
 
   @Override

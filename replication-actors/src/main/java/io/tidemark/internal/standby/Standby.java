@@ -188,7 +188,7 @@ public final class Standby implements CoordinatorCore {
     if (problem != null) {
       answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, problem));
     } else if (applier != null
-        && (kind == Kind.READ
+        && (kind.isLinearizableRead()
             || kind == Kind.READ_LOCAL
             || kind == Kind.WATCH
             || kind == Kind.PEER)) {

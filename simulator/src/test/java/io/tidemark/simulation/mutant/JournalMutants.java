@@ -2,6 +2,7 @@ package io.tidemark.simulation.mutant;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.cluster.internal.journal.EntityHeads;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalCommand.Append;
 import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
@@ -31,6 +32,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -60,6 +63,12 @@ final class JournalMutants {
     @Override
     public CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command) {
       return port.run(partition, command instanceof Append it ? changed(it) : command);
+    }
+
+    @Override
+    public CompletionStage<Optional<EntityHeads>> settledHeads(
+        int partition, String persistenceId) {
+      return port.settledHeads(partition, persistenceId);
     }
 
     @Override
@@ -156,6 +165,12 @@ final class JournalMutants {
           return key.startsWith("events/")
               ? port.head(partition, key)
               : port.head(SessionRequest.Kind.READ_LOCAL, partition, key);
+        }
+
+        @Override
+        public CompletionStage<Optional<EntityHeads>> settledHeads(
+            int partition, String persistenceId) {
+          return port.askForHeads(SessionRequest.Kind.READ_LOCAL, partition, persistenceId);
         }
       };
     }
@@ -267,6 +282,55 @@ final class JournalMutants {
               ? head(partition, it.key())
                   .thenApply(head -> new JournalCommand.Result(true, head, JournalCommand.ANY, 0))
               : super.run(partition, command);
+        }
+
+        @Override
+        public CompletionStage<Optional<EntityHeads>> settledHeads(
+            int partition, String persistenceId) {
+          return CompletableFuture.completedFuture(Optional.empty());
+        }
+      };
+    }
+  }
+
+  /** The leader answers a recovery's read although one of the entity's writes is uncommitted. */
+  static final class RecoveryIgnoresUncommitted extends Intercepting {
+    @Override
+    Object call(ReplicatedState state, String method, Object[] arguments, Supplier<Object> next) {
+      String query =
+          method.equals("query")
+              ? UTF_8.decode(((ByteBuffer) arguments[0]).duplicate()).toString()
+              : "";
+      if (query.startsWith(EntityHeads.QUERY_PREFIX)) {
+        List<StreamHead> committed = new ArrayList<>();
+        for (StreamId.Kind kind : StreamId.Kind.values()) {
+          String key = kind.of(query.substring(EntityHeads.QUERY_PREFIX.length())).key();
+          state.query(
+              UTF_8.encode(key),
+              reply -> committed.add(JournalCommand.Result.decode(reply).head()));
+        }
+        var heads =
+            new EntityHeads(
+                committed.get(0), committed.get(1), committed.get(2), JournalCommand.ANY, 0);
+        @SuppressWarnings("unchecked")
+        var answer = (Consumer<ByteBuffer>) arguments[1];
+        arguments[1] =
+            (Consumer<ByteBuffer>)
+                reply -> answer.accept(EntityHeads.decode(reply).orElse(heads).encode());
+      }
+      return next.get();
+    }
+  }
+
+  /** A recovery only reads although a command that its node has given up is still on its way. */
+  static final class RecoveryIgnoresFailedCommand extends MutationPoints {
+    @Override
+    public JournalPartitions streams(Simulation sim, SimulatedJournalClient port) {
+      return new Passing(port) {
+        @Override
+        public CompletionStage<Optional<EntityHeads>> settledHeads(
+            int partition, String persistenceId) {
+          return port.askForHeads(SessionRequest.Kind.READ_LEADER, partition, persistenceId);
         }
       };
     }

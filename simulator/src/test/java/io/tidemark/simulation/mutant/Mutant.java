@@ -289,6 +289,12 @@ public enum Mutant implements Supplier<MutationPoints> {
   HEAD_BEFORE_OWN_WRITES(JournalMutants.HeadBeforeOwnWrites::new, SimulationProfile.JOURNAL),
   /** A recovery does not wait for a write that has timed out. */
   RECOVERY_ONLY_READS(JournalMutants.RecoveryOnlyReads::new, SimulationProfile.JOURNAL),
+  /** A recovery's read does not wait for the entity's uncommitted write. */
+  RECOVERY_IGNORES_UNCOMMITTED(
+      JournalMutants.RecoveryIgnoresUncommitted::new, SimulationProfile.SCRIPTED_JOURNAL),
+  /** A recovery's read overtakes a command that its own node has given up. */
+  RECOVERY_IGNORES_FAILED_COMMAND(
+      JournalMutants.RecoveryIgnoresFailedCommand::new, SimulationProfile.SCRIPTED_JOURNAL),
   /** An entity's highest number is lost with its deleted events. */
   HIGHEST_CLEANED(JournalMutants.HighestCleaned::new, SimulationProfile.SCRIPTED_JOURNAL),
   /** A deletion frees the atomic write in which it ends. */

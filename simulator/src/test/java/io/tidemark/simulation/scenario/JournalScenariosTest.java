@@ -10,6 +10,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.CompactRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
@@ -194,6 +195,54 @@ class JournalScenariosTest {
           sim.network.release();
 
           assertEquals(4, await(recovery));
+        });
+  }
+
+  @Test
+  void a_recovery_writes_nothing_to_the_log() {
+    run(
+        () -> {
+          long end = sim.journal.history(EVENTS).end();
+
+          assertEquals(3, await(sim.journal.newUser('c', follower().id).recover(ID)));
+
+          assertEquals(end, sim.journal.history(EVENTS).end());
+        });
+  }
+
+  @Test
+  void j02_a_recovery_waits_for_a_write_that_the_leader_has_accepted_but_not_yet_appended() {
+    run(
+        Mutant.RECOVERY_IGNORES_UNCOMMITTED,
+        () -> {
+          await(user.recover(ID));
+          sim.network.hold(ProduceRequest.class::isInstance);
+          user.port.timeoutNanos = 100 * MS;
+          assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
+          CompletableFuture<Long> recovery = other.recover(ID);
+          pass(100);
+
+          sim.network.release();
+
+          await(other.write(ID, await(recovery), 1));
+        });
+  }
+
+  @Test
+  void j02_a_failed_write_without_a_deadline_does_not_land_after_a_recovery_on_its_node() {
+    run(
+        Mutant.RECOVERY_IGNORES_FAILED_COMMAND,
+        () -> {
+          holdCommandsOfUser();
+          user.port.timeoutNanos = 300 * MS;
+          assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
+          user.port.timeoutNanos = 5_000 * MS;
+          CompletableFuture<Long> recovery = user.recover(ID);
+          pass(100);
+
+          sim.network.release();
+
+          await(user.write(ID, await(recovery), 1));
         });
   }
 

@@ -7,6 +7,7 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Props;
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.cluster.internal.journal.EntityHeads;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalCommand.Result;
 import io.tidemark.cluster.internal.journal.JournalPartitions;
@@ -40,6 +41,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -213,6 +215,19 @@ public final class NodeJournal implements JournalPartitions {
   private CompletionStage<Result> send(int partition, JournalCommand command) {
     return call(SessionRequest.Kind.COMMANDS, partition, command.encode())
         .thenApply(Result::decode);
+  }
+
+  @Override
+  public CompletionStage<Optional<EntityHeads>> settledHeads(int partition, String persistenceId) {
+    ByteBuffer query = EntityHeads.query(persistenceId);
+    return countAsRecovery(
+        partition,
+        leaders
+            .get(partition)
+            .readHeads(
+                () ->
+                    call(SessionRequest.Kind.READ_LEADER, partition, query)
+                        .thenApply(EntityHeads::decode)));
   }
 
   @Override

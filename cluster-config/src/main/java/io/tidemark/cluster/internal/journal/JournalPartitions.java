@@ -4,6 +4,7 @@ import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamWalk;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -25,6 +26,12 @@ public interface JournalPartitions {
    * Reads the highest sequence number and the last offset of a stream. The read is linearizable.
    */
   CompletionStage<StreamHead> head(int partition, String key);
+
+  /**
+   * Reads all heads of an entity from the leader, for a recovery. The result is empty if an earlier
+   * write may still commit, and a {@link JournalCommand.Recover} must then wait for that write.
+   */
+  CompletionStage<Optional<EntityHeads>> settledHeads(int partition, String persistenceId);
 
   /**
    * Reads the next page of a scan.

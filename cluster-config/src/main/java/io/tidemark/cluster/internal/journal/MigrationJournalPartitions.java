@@ -5,6 +5,7 @@ import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamWalk;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -45,6 +46,11 @@ public record MigrationJournalPartitions(JournalPartitions streams) implements J
   @Override
   public JournalTopic journal() {
     return streams.journal();
+  }
+
+  @Override
+  public CompletionStage<Optional<EntityHeads>> settledHeads(int partition, String persistenceId) {
+    return streams.settledHeads(partition, persistenceId);
   }
 
   @Override

@@ -15,6 +15,7 @@ import akka.persistence.JournalProtocol.WriteMessages;
 import akka.persistence.Persistence;
 import com.typesafe.config.Config;
 import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.cluster.internal.journal.EntityHeads;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.store.EntityIncarnation;
 import io.tidemark.cluster.internal.journal.store.EventReplay;
@@ -23,6 +24,7 @@ import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -89,12 +91,14 @@ public final class JournalPlugin extends AbstractActor {
         continues ? known : begin(request.persistentActor(), id == null ? "" : id);
     ActorRef self = self();
     // The actor sends its next batch after the first reply, so the replies are in the order, too.
-    order.run(
-        writer.persistenceId(),
-        () ->
-            stores
-                .callAsync(it -> batch.store(it.events(), writer, format))
-                .whenComplete((done, failure) -> batch.reply(failure, self)));
+    CompletionStage<?> written =
+        order.run(
+            writer.persistenceId(),
+            () ->
+                stores
+                    .callAsync(it -> batch.store(it.events(), writer, format))
+                    .whenComplete((done, failure) -> batch.reply(failure, self)));
+    stores.writes().track(writer.persistenceId(), written);
   }
 
   private void delete(DeleteMessagesTo request) {
@@ -102,15 +106,18 @@ public final class JournalPlugin extends AbstractActor {
     long to = request.toSequenceNr();
     long since = stores.since(request.persistentActor(), id);
     // It follows the earlier writes. Later ones wait only until "all" is a number below theirs.
-    stores
-        .call(
-            order,
-            id,
-            it ->
-                to == Long.MAX_VALUE
-                    ? it.events().head(id).thenApply(StreamHead::number)
-                    : CompletableFuture.completedFuture(to))
-        .thenCompose(last -> stores.call(it -> it.events().delete(id, last, since)))
+    CompletionStage<?> deleted =
+        stores
+            .call(
+                order,
+                id,
+                it ->
+                    to == Long.MAX_VALUE
+                        ? it.events().head(id).thenApply(StreamHead::number)
+                        : CompletableFuture.completedFuture(to))
+            .thenCompose(last -> stores.call(it -> it.events().delete(id, last, since)));
+    stores.writes().track(id, deleted);
+    deleted
         .handle(
             (done, failure) ->
                 failure == null
@@ -126,11 +133,12 @@ public final class JournalPlugin extends AbstractActor {
     RecoveryAttempt recovery = RecoveryPermitsMailbox.recoveryOf(system, request.persistentActor());
     EntityIncarnation actor = begin(request.persistentActor(), id);
     boolean onlyReads = request.persistentActor().path().name().startsWith(MIGRATION);
+    Optional<EntityHeads> known = recovery.validHeads(id, stores.writes());
     stores
-        .call(
+        .read(
             order,
             id,
-            it -> onlyReads ? it.events().head(id) : actor.recover(it.events(), from - 1))
+            it -> onlyReads ? it.events().head(id) : actor.recover(it.events(), from - 1, known))
         .thenCompose(
             head ->
                 stores

@@ -61,6 +61,7 @@ public final class JournalStores {
 
   private final ActorSystem<?> system;
   private final String block;
+  private final LocalWriteTracker writes = new LocalWriteTracker();
   private final JournalTopic journal;
   private final ElasticThreadPool pool;
   private final Executor serializers;
@@ -158,6 +159,10 @@ public final class JournalStores {
     return projections.computeIfAbsent(name, absent -> new ProjectionSlot());
   }
 
+  LocalWriteTracker writes() {
+    return writes;
+  }
+
   /** Of the running actors. The journal plugin adds and removes them. */
   Map<ActorRef, EntityIncarnation> incarnations() {
     return incarnations;
@@ -180,6 +185,15 @@ public final class JournalStores {
   public <T> CompletionStage<T> call(
       PerEntitySequencer order, String persistenceId, Function<Started, CompletionStage<T>> call) {
     return unwrapped(order.run(persistenceId, () -> callAsync(call)));
+  }
+
+  /**
+   * Like the ordered {@code call}, but without a thread switch, for a call that starts with none of
+   * the application's code.
+   */
+  <T> CompletionStage<T> read(
+      PerEntitySequencer order, String persistenceId, Function<Started, CompletionStage<T>> call) {
+    return unwrapped(order.run(persistenceId, () -> started.thenCompose(call)));
   }
 
   /** Runs the call at once if the node has started. The stage fails with the call's own error. */

@@ -1,8 +1,10 @@
 package io.tidemark.entities.internal.journal;
 
 import akka.actor.ActorRef;
+import io.tidemark.cluster.internal.journal.EntityHeads;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -17,6 +19,9 @@ final class RecoveryAttempt {
       () -> CompletableFuture.completedFuture(0L);
   private volatile long checkedTo;
   private boolean hasEnded;
+  private volatile Optional<StampedHeads> heads = Optional.empty();
+
+  private record StampedHeads(EntityHeads heads, LocalWriteTracker.Stamp stamp) {}
 
   RecoveryAttempt(ActorRef actor) {
     this.actor = actor;
@@ -42,6 +47,16 @@ final class RecoveryAttempt {
    */
   void loadsSnapshot(Supplier<CompletionStage<Long>> newest) {
     newestSnapshot = newest;
+  }
+
+  /** Keeps the heads that the search for a snapshot has read after it took the stamp. */
+  void rememberHeads(EntityHeads read, LocalWriteTracker.Stamp stamp) {
+    heads = Optional.of(new StampedHeads(read, stamp));
+  }
+
+  /** Returns the remembered heads, unless they may lack one of this node's writes. */
+  Optional<EntityHeads> validHeads(String persistenceId, LocalWriteTracker writes) {
+    return heads.filter(it -> writes.validate(persistenceId, it.stamp())).map(StampedHeads::heads);
   }
 
   /** Fails if a snapshot that the actor has missed replaces deleted events of its replay. */

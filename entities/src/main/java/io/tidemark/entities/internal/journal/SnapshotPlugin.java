@@ -6,6 +6,7 @@ import akka.persistence.SelectedSnapshot;
 import akka.persistence.SnapshotMetadata;
 import akka.persistence.SnapshotSelectionCriteria;
 import com.typesafe.config.Config;
+import io.tidemark.cluster.internal.journal.EntityHeads;
 import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotRange;
 import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
 import io.tidemark.internal.dispatch.PerEntitySequencer;
@@ -13,6 +14,7 @@ import io.tidemark.internal.journal.plugin.AtomicSnapshotStore;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 
@@ -32,29 +34,32 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String persistenceId, SnapshotSelectionCriteria criteria) {
-    RecoveryPermitsMailbox.recoveryOf(system, sender())
-        .loadsSnapshot(
-            () ->
-                stores
-                    .call(it -> it.snapshots().load(persistenceId, rangeOf(criteria)))
-                    .thenApply(found -> found.map(Snapshot::sequenceNr).orElse(0L)));
+    RecoveryAttempt recovery = RecoveryPermitsMailbox.recoveryOf(system, sender());
+    recovery.loadsSnapshot(
+        () ->
+            stores
+                .call(it -> it.snapshots().load(persistenceId, rangeOf(criteria)))
+                .thenApply(found -> found.map(Snapshot::sequenceNr).orElse(0L)));
+    LocalWriteTracker.Stamp stamp = stores.writes().stamp(persistenceId);
+    Consumer<EntityHeads> remember = heads -> recovery.rememberHeads(heads, stamp);
     return FutureConverters.asScala(
-        stores.call(
+        stores.read(
             order,
             persistenceId,
             it ->
                 it.snapshots()
-                    .load(persistenceId, rangeOf(criteria))
-                    .thenComposeAsync(
-                        found -> selected(persistenceId, found), stores.serializers())));
+                    .loadForRecovery(persistenceId, rangeOf(criteria), remember)
+                    .thenCompose(found -> selected(persistenceId, found))));
   }
 
   private CompletionStage<Optional<SelectedSnapshot>> selected(
       String id, Optional<Snapshot> found) {
-    if (found.isEmpty()) {
-      return CompletableFuture.completedFuture(Optional.empty());
-    }
-    Snapshot it = found.get();
+    return found.isEmpty()
+        ? CompletableFuture.completedFuture(Optional.empty())
+        : stores.callAsync(it -> deserialize(id, found.get()));
+  }
+
+  private CompletionStage<Optional<SelectedSnapshot>> deserialize(String id, Snapshot it) {
     var metadata =
         new SnapshotMetadata(
             id, it.sequenceNr(), it.timestamp(), payloads.readMetadata(id, it.metadata()));

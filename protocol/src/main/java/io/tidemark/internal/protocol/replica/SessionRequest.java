@@ -59,6 +59,8 @@ public record SessionRequest(
     COMMANDS('c'),
     /** Linearizable queries. */
     READ('r'),
+    /** Linearizable queries that the client sends to the leader, even if it has a local replica. */
+    READ_LEADER('q'),
     /** Queries that wait only for the position. */
     READ_LOCAL('l'),
     /** One linearizable query, whose answer waits for a change at or above the position. */
@@ -78,6 +80,11 @@ public record SessionRequest(
 
     public byte code() {
       return code;
+    }
+
+    /** Returns whether these queries see all earlier commands, and wait for no further change. */
+    public boolean isLinearizableRead() {
+      return this == READ || this == READ_LEADER;
     }
 
     public static Kind of(byte code) {
@@ -125,7 +132,7 @@ public record SessionRequest(
           TopicName.isOfJournal(topic)
               ? RequiredPermission.CLUSTER_ACTION
               : RequiredPermission.topic(Operation.WRITE, topic);
-      case READ, READ_LOCAL, WATCH -> RequiredPermission.topic(Operation.READ, topic);
+      case READ, READ_LEADER, READ_LOCAL, WATCH -> RequiredPermission.topic(Operation.READ, topic);
       case VERSION, PEER, DELIVER -> RequiredPermission.CLUSTER_ACTION;
     };
   }

@@ -180,8 +180,7 @@ final class PartitionRequestSender {
     loadingSince = isLoading ? Math.min(loadingSince, now()) : NEVER;
     lastProblem = response.message();
     boolean isRead =
-        request.kind() == SessionRequest.Kind.READ
-            || request.kind() == SessionRequest.Kind.READ_LOCAL;
+        request.kind().isLinearizableRead() || request.kind() == SessionRequest.Kind.READ_LOCAL;
     // A read ends below its position only if the cluster has lost those records.
     boolean wasLost =
         isRead && response.position() < request.position() && request.position() == seen;

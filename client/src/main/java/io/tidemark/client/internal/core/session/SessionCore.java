@@ -119,7 +119,7 @@ public final class SessionCore {
     } else if (call.kind() == Kind.COMMANDS) {
       partition.commands().add(pending, countQueued());
     } else {
-      pending.afterCommands = call.kind() == Kind.READ ? partition.commands().added() : 0;
+      pending.afterCommands = call.kind().isLinearizableRead() ? partition.commands().added() : 0;
       for (ReadQueue reads : partition.reads()) {
         if (reads.kind() == call.kind()) {
           reads.add(pending, countQueued());
@@ -238,14 +238,14 @@ public final class SessionCore {
                   new AdmissionControl(mayRefuse),
                   setup.secret(),
                   setup.sessionTimeoutNanos()),
-              Stream.of(Kind.READ, Kind.READ_LOCAL, Kind.WATCH)
+              Stream.of(Kind.READ, Kind.READ_LEADER, Kind.READ_LOCAL, Kind.WATCH)
                   .map(
                       kind ->
                           new ReadQueue(
                               kind,
                               link,
                               new AdmissionControl(mayRefuse && kind != Kind.WATCH),
-                              setup.localBroker()))
+                              kind == Kind.READ_LEADER ? -1 : setup.localBroker()))
                   .toList()));
     }
   }

@@ -9,8 +9,8 @@ import java.util.function.IntUnaryOperator;
  * One serialized command or query that a client submits to a state machine or to the replicated
  * journal, with its timeout and the callback for its result.
  *
- * @param kind COMMANDS, READ, READ_LOCAL or WATCH. A READ waits for the client's earlier commands
- *     to the same partition
+ * @param kind COMMANDS, READ, READ_LEADER, READ_LOCAL or WATCH. A linearizable read waits for the
+ *     client's earlier commands to the same partition
  * @param partitionOf maps the topic's number of partitions to the call's partition
  * @param body the state's own format; never changed afterwards
  * @param position a read sees at least the records below this offset, and those that the client has

@@ -2,6 +2,7 @@ package io.tidemark.cluster.internal.journal.state;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.cluster.internal.journal.EntityHeads;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalCommand.Append;
 import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
@@ -388,9 +389,33 @@ public final class JournalState implements ReplicatedState {
   public void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
     if (ScanRequest.isScan(query)) {
       scans.query(query, answer);
+    } else if (startsWith(query, EntityHeads.QUERY_PREFIX)) {
+      String text = UTF_8.decode(query.duplicate()).toString();
+      answer.accept(settledHeads(text.substring(EntityHeads.QUERY_PREFIX.length())));
     } else {
       answer.accept(new Result(true, index.get(query)).encode());
     }
+  }
+
+  /** Answers a recovery's read. Only the leader knows whether a write is still uncommitted (J8). */
+  private ByteBuffer settledHeads(String persistenceId) {
+    String events = StreamId.Kind.EVENTS.of(persistenceId).key();
+    String snapshots = StreamId.Kind.SNAPSHOTS.of(persistenceId).key();
+    String state = StreamId.Kind.STATE.of(persistenceId).key();
+    if (log == null
+        || isClosed()
+        || inFlight.containsKey(events)
+        || inFlight.containsKey(snapshots)
+        || inFlight.containsKey(state)) {
+      return EntityHeads.unavailable();
+    }
+    return new EntityHeads(
+            index.get(keyOf(events)),
+            index.get(keyOf(snapshots)),
+            index.get(keyOf(state)),
+            host.applied(),
+            log.timestamp())
+        .encode();
   }
 
   @Override

@@ -1,13 +1,17 @@
 package io.tidemark.cluster.internal.journal.store;
 
+import io.tidemark.cluster.internal.journal.EntityHeads;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalCommand.Result;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Attaches a deadline to each command that a node sends to one partition of the replicated journal.
@@ -18,6 +22,10 @@ import java.util.function.LongSupplier;
  * falls shortly before the caller's timeout (J3). Deadlines use the clock of the leader's record
  * timestamps, which this class learns from the reply to each recovery, so the local wall clock does
  * not matter.
+ *
+ * <p>A command can also fail before its deadline, or have none yet. This class therefore lets a
+ * recovery use a plain read only if each failed command was followed by a successful one, after
+ * which the session never runs the failed one (M5).
  */
 public final class CommandDeadlines {
   private static final long UNKNOWN = Long.MIN_VALUE;
@@ -29,6 +37,11 @@ public final class CommandDeadlines {
   /** The log's time minus the monotonic one. A slow reply makes it smaller, which is safe. */
   private volatile long aheadMs = UNKNOWN;
 
+  private final AtomicLong failedCommands = new AtomicLong();
+
+  /** How many of the failed commands can no longer run. */
+  private final AtomicLong supersededCommands = new AtomicLong();
+
   public CommandDeadlines(
       LongSupplier nanos, Function<JournalCommand, CompletionStage<Result>> leader) {
     this.nanos = nanos;
@@ -36,8 +49,38 @@ public final class CommandDeadlines {
   }
 
   public CompletionStage<Result> run(JournalCommand command, long timeoutNanos) {
+    long failedBefore = failedCommands.get();
     // The last sixth of the timeout is a margin for clock differences between leaders.
-    return run(command, timeoutNanos / MS * 5 / 6, true);
+    return run(command, timeoutNanos / MS * 5 / 6, true)
+        .whenComplete(
+            (result, failure) -> {
+              if (failure == null) {
+                supersededCommands.accumulateAndGet(failedBefore, Math::max);
+              } else {
+                failedCommands.incrementAndGet();
+              }
+            });
+  }
+
+  /** Runs a recovery's read, but returns empty if a failed command could still run after it. */
+  public CompletionStage<Optional<EntityHeads>> readHeads(
+      Supplier<CompletionStage<Optional<EntityHeads>>> read) {
+    long superseded = supersededCommands.get();
+    if (failedCommands.get() > superseded) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    return read.get()
+        .thenApply(
+            heads -> {
+              heads.ifPresent(it -> learnLeaderTime(it.timeMs()));
+              // The read has waited for earlier commands, and one of them may have failed
+              // meanwhile.
+              return heads.filter(it -> failedCommands.get() == superseded);
+            });
+  }
+
+  private void learnLeaderTime(long timeMs) {
+    aheadMs = timeMs - nanos.getAsLong() / MS;
   }
 
   private CompletionStage<Result> run(JournalCommand command, long validMs, boolean isFirst) {
@@ -51,7 +94,7 @@ public final class CommandDeadlines {
         .thenCompose(
             result -> {
               if (result.position() >= 0) {
-                aheadMs = result.timeMs() - nanos.getAsLong() / MS;
+                learnLeaderTime(result.timeMs());
               }
               if (result.accepted() || result.position() < 0) {
                 return CompletableFuture.completedFuture(result);

@@ -1,11 +1,13 @@
 package io.tidemark.cluster.internal.journal.store;
 
+import io.tidemark.cluster.internal.journal.EntityHeads;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
 import io.tidemark.cluster.internal.journal.JournalPartitions;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.internal.stream.StreamHead;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -49,11 +51,15 @@ public final class EntityIncarnation {
    * The head to replay from. A write that has failed before this call is in it, or is never stored.
    *
    * @param snapshot the sequence number that the actor already has; 0 for none
+   * @param known the heads, if this recovery has already read them after all of this node's writes
+   *     of the entity
    */
-  public CompletionStage<StreamHead> recover(EventStore store, long snapshot) {
+  public CompletionStage<StreamHead> recover(
+      EventStore store, long snapshot, Optional<EntityHeads> known) {
     EntityStream events = store.stream(persistenceId, since);
-    return events
-        .recover()
+    return known
+        .map(heads -> CompletableFuture.completedStage(heads.recoveryOf(StreamId.Kind.EVENTS)))
+        .orElseGet(events::recover)
         .thenCompose(
             recovered -> {
               stored = recovered.head().number();

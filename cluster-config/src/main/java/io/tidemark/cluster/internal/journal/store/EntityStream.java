@@ -3,6 +3,7 @@ package io.tidemark.cluster.internal.journal.store;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.cluster.internal.journal.EntityHeads;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalCommand.Append;
 import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
@@ -18,6 +19,7 @@ import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamPage;
 import io.tidemark.internal.stream.StreamWalk;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -60,7 +62,21 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
     return streams.journal().partitionOf(id);
   }
 
+  CompletionStage<Optional<EntityHeads>> settledHeads() {
+    return withEntityInErrors(streams.settledHeads(partition(), id.persistenceId()));
+  }
+
+  /** Returns the head after all earlier writes that may commit, if possible without writing. */
   CompletionStage<Result> recover() {
+    return settledHeads()
+        .thenCompose(
+            heads ->
+                heads.isPresent()
+                    ? CompletableFuture.completedFuture(heads.get().recoveryOf(id.kind()))
+                    : recoverByCommand());
+  }
+
+  private CompletionStage<Result> recoverByCommand() {
     return withEntityInErrors(streams.run(partition(), new JournalCommand.Recover(id.key())));
   }
 

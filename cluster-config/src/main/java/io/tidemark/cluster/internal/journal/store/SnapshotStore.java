@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.journal.store;
 
+import io.tidemark.cluster.internal.journal.EntityHeads;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
 import io.tidemark.cluster.internal.journal.JournalPartitions;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 
 /**
  * Saves, loads and deletes entity snapshots in the replicated journal. This class is thread-safe.
@@ -93,6 +95,36 @@ public final class SnapshotStore {
     EntityStream stream = stream(persistenceId, JournalCommand.ANY);
     return order.run(
         persistenceId, () -> stream.fromHead(head -> load(stream, head, new Search(range, 1))));
+  }
+
+  /**
+   * Like {@link #load}, as the first step of a recovery.
+   *
+   * @param ifNoSnapshots receives the entity's heads if it has no snapshots, which saves the replay
+   *     a second read. Loading a snapshot can take long, so a replay after one reads them again
+   */
+  public CompletionStage<Optional<Snapshot>> loadForRecovery(
+      String persistenceId, SnapshotRange range, Consumer<EntityHeads> ifNoSnapshots) {
+    EntityStream stream = stream(persistenceId, JournalCommand.ANY);
+    return order.run(
+        persistenceId,
+        () ->
+            stream.fromHead(
+                headForRecovery(stream, ifNoSnapshots),
+                head -> load(stream, head, new Search(range, 1))));
+  }
+
+  private static CompletionStage<StreamHead> headForRecovery(
+      EntityStream stream, Consumer<EntityHeads> ifNoSnapshots) {
+    return stream
+        .settledHeads()
+        .thenCompose(
+            heads -> {
+              heads.filter(it -> it.snapshots().offset() < 0).ifPresent(ifNoSnapshots);
+              return heads.isPresent()
+                  ? CompletableFuture.completedFuture(heads.get().snapshots())
+                  : stream.head();
+            });
   }
 
   /** A search that meets a large snapshot begins again when there is memory for that. */

@@ -1,0 +1,44 @@
+package io.tidemark.entities.internal.journal;
+
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/**
+ * Tells whether this node has written an entity's events since a given moment. A recovery learns
+ * the entity's highest sequence number while it looks for a snapshot, and the replay would like to
+ * reuse that answer. But a restarted entity's last write may then still have been in the journal
+ * plugin's mailbox or serializer, and the replay would miss it.
+ *
+ * <p>Like an optimistic read of a {@code StampedLock}, a stamp is valid only if no write overlaps
+ * the time since it was taken. Entities share a fixed number of counters, so another entity's write
+ * can also invalidate a stamp, which merely costs a second read. This class is thread-safe.
+ */
+final class LocalWriteTracker {
+  private static final int COUNTERS = 4_096;
+
+  /** The moment before a read of one entity in one journal. */
+  record Stamp(LocalWriteTracker tracker, String persistenceId, long finishedWrites) {}
+
+  private final AtomicLongArray started = new AtomicLongArray(COUNTERS);
+  private final AtomicLongArray finished = new AtomicLongArray(COUNTERS);
+
+  /** Counts a write or a deletion as running until the stage completes. */
+  void track(String persistenceId, CompletionStage<?> write) {
+    int counter = counterOf(persistenceId);
+    started.incrementAndGet(counter);
+    write.whenComplete((result, failure) -> finished.incrementAndGet(counter));
+  }
+
+  Stamp stamp(String persistenceId) {
+    return new Stamp(this, persistenceId, finished.get(counterOf(persistenceId)));
+  }
+
+  /** Returns whether all of the entity's writes had finished when this tracker issued the stamp. */
+  boolean validate(String persistenceId, Stamp stamp) {
+    return stamp.equals(new Stamp(this, persistenceId, started.get(counterOf(persistenceId))));
+  }
+
+  private static int counterOf(String persistenceId) {
+    return Math.floorMod(persistenceId.hashCode(), COUNTERS);
+  }
+}

@@ -1,0 +1,32 @@
+package io.tidemark.entities.internal.journal;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class LocalWriteTrackerTest {
+  private final LocalWriteTracker writes = new LocalWriteTracker();
+
+  @Test
+  void only_a_stamp_from_after_the_end_of_a_write_is_valid() {
+    CompletableFuture<Void> write = new CompletableFuture<>();
+    var before = writes.stamp("cart");
+    writes.track("cart", write);
+    var during = writes.stamp("cart");
+    assertFalse(writes.validate("cart", during));
+
+    write.completeExceptionally(new IllegalStateException("timed out"));
+
+    assertFalse(writes.validate("cart", before));
+    assertFalse(writes.validate("cart", during));
+    assertTrue(writes.validate("cart", writes.stamp("cart")));
+  }
+
+  @Test
+  void a_stamp_is_invalid_for_another_journal_or_entity() {
+    assertFalse(new LocalWriteTracker().validate("cart", writes.stamp("cart")));
+    assertFalse(writes.validate("order", writes.stamp("cart")));
+  }
+}
