@@ -60,9 +60,8 @@ record HandlerRegistry<E, S>(
     return new HandlerRegistry<>(commands, queries, events, results, Map.copyOf(all), changes);
   }
 
-  HandlerRegistry<E, S> with(SchemaChange migration) {
-    return new HandlerRegistry<>(
-        commands, queries, events, results, lists, changes.plus(migration.steps));
+  HandlerRegistry<E, S> with(SchemaHistory schema) {
+    return new HandlerRegistry<>(commands, queries, events, results, lists, schema);
   }
 
   /**

@@ -5,6 +5,7 @@ import io.tidemark.internal.controller.topic.NewPartitions;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.machine.internal.CodecContext;
 import io.tidemark.machine.internal.MachineTypeAccess;
+import io.tidemark.machine.internal.codec.schema.SchemaHistory;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineSettings;
 import java.time.Duration;
@@ -247,7 +248,29 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    * @throws IllegalArgumentException if the changes are not declared from oldest to newest
    */
   public MachineType<E, S> withSchemaChange(SchemaChange change) {
-    return with(handlers.with(change)).withVersion(Math.max(settings.version(), change.version));
+    return with(handlers.with(handlers.changes().plus(change.steps)))
+        .withVersion(Math.max(settings.version(), change.version));
+  }
+
+  /**
+   * Registers a converter for a class that Tidemark cannot store by itself. It applies at any depth
+   * in this type's states, events, commands, queries, replies, external calls and results, except
+   * inside classes that have their own Akka or Jackson serializer. A message to another type uses
+   * the receiver's converters.
+   *
+   * @throws IllegalArgumentException if the class has a built-in format or another converter, or if
+   *     the stored class has a converter itself
+   */
+  public MachineType<E, S> withConverter(ValueConverter<?, ?> converter) {
+    SchemaHistory schema =
+        handlers
+            .changes()
+            .withConverter(
+                converter.type(),
+                converter.storedType(),
+                converter.toStored(),
+                converter.fromStored());
+    return with(handlers.with(schema));
   }
 
   private void requireAtLeast(long least, long value, String what) {

@@ -11,6 +11,7 @@ import io.tidemark.machine.internal.core.model.MachineSettings;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.ResultCommand;
 import io.tidemark.machine.internal.reflect.StateFingerprint;
+import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,6 +33,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   private final ValueCodec calls;
   private final ValueCodec events;
   private final StateCodec states;
+  private final StructuralEquality equality;
   private final MachineMessageCodec messages;
   private final ExternalCallAdapter outside;
 
@@ -50,6 +52,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
     this.empty = empty;
     this.handlers = handlers;
     this.settings = settings;
+    this.equality = StructuralEquality.CONTENT.using(converters());
     var codecs =
         new ValueCodec.Factory(
             "machine type '%s'".formatted(name), handlers.changes(), codec.bindings());
@@ -84,6 +87,11 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   }
 
   @Override
+  public ValueConverters converters() {
+    return handlers.changes().converters();
+  }
+
+  @Override
   public Map<String, Predicate<? super S>> lists() {
     return handlers.lists();
   }
@@ -91,14 +99,13 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   @Override
   public boolean wasEmpty(Payload snapshot) {
     return matches(empty, snapshot)
-        || formerEmpty.stream()
-            .anyMatch(it -> StructuralEquality.same(it.former(), restore(snapshot)));
+        || formerEmpty.stream().anyMatch(it -> equality.match(it.former(), restore(snapshot)));
   }
 
   /** The state's equals may ignore a field. And the release before may have another empty state. */
   @Override
   public boolean mayDelete(S state, int version) {
-    return StructuralEquality.same(state, empty)
+    return equality.match(state, empty)
         && formerEmpty.stream().allMatch(it -> it.version() < version);
   }
 
@@ -218,7 +225,9 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
 
   @Override
   public boolean isSameCommand(Payload first, Payload second) {
-    return StructuralEquality.sameInAnyOrder(calls.decode(first), calls.decode(second));
+    return StructuralEquality.ANY_ORDER
+        .using(converters())
+        .match(calls.decode(first), calls.decode(second));
   }
 
   @Override
@@ -241,8 +250,9 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
     Payload snapshot = states.encode(state);
     S copy = restore(snapshot);
     // With another fingerprint, no replica could apply the events that follow the snapshot.
-    if (!StructuralEquality.same(state, copy)
-        || StateFingerprint.of(state, 0) != StateFingerprint.of(copy, 0)) {
+    if (!equality.match(state, copy)
+        || StateFingerprint.of(state, 0, converters())
+            != StateFingerprint.of(copy, 0, converters())) {
       throw new IllegalArgumentException(
           "a state of machine type '%s' changes when it is stored and read again; make %s a record of plain values"
               .formatted(name, state.getClass().getName()));
@@ -258,6 +268,6 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
 
   @Override
   public boolean matches(S state, Payload snapshot) {
-    return StructuralEquality.same(state, restore(snapshot));
+    return equality.match(state, restore(snapshot));
   }
 }

@@ -7,6 +7,7 @@ import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 import io.tidemark.machine.SchemaChange;
+import io.tidemark.machine.ValueConverter;
 import io.tidemark.recipes.internal.MapMachine;
 import io.tidemark.recipes.internal.MapMachine.Stored;
 import io.tidemark.recipes.internal.StrictJsonSerializer;
@@ -15,6 +16,7 @@ import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -71,7 +73,20 @@ public final class ReplicatedMap<V> {
    */
   public static <V> ReplicatedMap<V> of(
       Machines machines, String name, Class<V> values, SchemaChange... changes) {
-    StrictJsonSerializer<V> json = StrictJsonSerializer.of(values, changes);
+    return of(machines, name, values, List.of(), changes);
+  }
+
+  /**
+   * Like {@link #of(Machines, String, Class, SchemaChange...)}, with converters for classes that
+   * Tidemark cannot store by itself.
+   */
+  public static <V> ReplicatedMap<V> of(
+      Machines machines,
+      String name,
+      Class<V> values,
+      List<? extends ValueConverter<?, ?>> converters,
+      SchemaChange... changes) {
+    StrictJsonSerializer<V> json = StrictJsonSerializer.of(values, converters, changes);
     return of(machines, name, PARTITIONS, json, json);
   }
 

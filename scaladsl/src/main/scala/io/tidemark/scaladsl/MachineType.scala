@@ -80,6 +80,9 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
   /** Declares how the stored classes differ from those of the previous version. */
   def withSchemaChange(change: SchemaChange): MachineType[E, S] = new MachineType(asJava.withSchemaChange(change.asJava))
 
+  /** Registers a converter for a class that Tidemark cannot store by itself, at any depth in this type's values. */
+  def withConverter(converter: ValueConverter): MachineType[E, S] = new MachineType(asJava.withConverter(converter.asJava))
+
   /**
    * The intermediate result of `onCommand[C]`. It lets you name only the command's type, while the
    * compiler infers the reply's type.

@@ -57,6 +57,16 @@ object ReplicatedMap {
   def apply[V: ClassTag](machines: Machines, name: String, changes: SchemaChange*): ReplicatedMap[V] =
     new ReplicatedMap(recipes.ReplicatedMap.of(machines.asJava, name, plainClass[V], changes.map(_.asJava): _*))
 
+  /** Starts a map whose values contain classes that need converters. Call this method on every node. */
+  def withConverters[V: ClassTag](
+      machines: Machines,
+      name: String,
+      converters: Seq[ValueConverter],
+      changes: SchemaChange*): ReplicatedMap[V] = {
+    val all = scala.jdk.javaapi.CollectionConverters.asJava(converters.map(_.asJava))
+    new ReplicatedMap(recipes.ReplicatedMap.of(machines.asJava, name, plainClass[V], all, changes.map(_.asJava): _*))
+  }
+
   /** Starts a map with your own serialization and number of partitions. Call this method on every node. */
   def apply[V](
       machines: Machines,

@@ -100,6 +100,13 @@ class MachineValuesTest {
       assertThrows(classOf[IllegalArgumentException], () => { restored(state); () })
   }
 
+  @Test def a_converter_applies_at_any_depth(): Unit = {
+    val state = List(Some(Painted(Colour.Green)))
+    val logic = logicOf(typeOf(state).withConverter(ValueConverter[Colour.Value, Int](_.id, Colour(_))))
+
+    assertEquals(state, logic.restore(logic.snapshot(state)))
+  }
+
   @Test def a_reply_keeps_its_type_arguments(): Unit = {
     val seats = Map[Int, Status](1 -> Free, 2 -> Held("ann", None))
     val logic = logicOf(

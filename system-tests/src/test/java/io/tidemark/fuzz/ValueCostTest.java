@@ -194,7 +194,7 @@ class ValueCostTest {
     assertLinear(
         "colliding lists",
         15L * ELEMENTS,
-        () -> assertThat(StructuralEquality.sameInAnyOrder(first, second)).isTrue());
+        () -> assertThat(StructuralEquality.ANY_ORDER.match(first, second)).isTrue());
   }
 
   @Test

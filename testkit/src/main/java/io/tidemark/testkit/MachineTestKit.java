@@ -12,6 +12,7 @@ import io.tidemark.testkit.internal.simulation.MachineSimulationRunner;
 import io.tidemark.testkit.internal.simulation.MachineSpec;
 import io.tidemark.testkit.internal.simulation.ModelApplication;
 import io.tidemark.testkit.internal.simulation.VirtualTime;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,6 +25,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -245,6 +247,28 @@ public final class MachineTestKit {
           kit.running().finish();
           kit.running().checkAtEnd(kit::checkRules);
         });
+  }
+
+  /**
+   * Detects missing schema changes, using a file of serialized samples that you commit to version
+   * control.
+   *
+   * <p>The kit runs the scenario and the work that it leaves pending. It records the commands,
+   * queries, replies, events, states, timers, messages, external calls, results and failures of all
+   * its types. It then reads the samples that are already in the file with the current code, and
+   * appends a type's new samples if they contain a new version or class.
+   *
+   * @param file is created if it does not exist
+   * @param scenario receives this kit, and should cause every class of event, call and result. When
+   *     it ends, the kit needs a stub for each class of external call in the file
+   * @throws AssertionError if a sample is unreadable, its events lead to a different state, its
+   *     query has a different answer, or the empty state has changed without a schema change
+   * @throws IllegalStateException if the kit's state machines have already been used
+   * @throws java.io.UncheckedIOException if the file cannot be read or written
+   */
+  public void checkSamples(Path file, Consumer<MachineTestKit> scenario) {
+    requireUnused("check samples with a new kit, and send all commands in the scenario");
+    running().checkSamples(file, () -> scenario.accept(this));
   }
 
   private void checkRules() {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The recipes of "Change a machine" in docs/how-to/state-machines.md. */
+/** The examples of docs/how-to/schema-evolution.md. */
 class ChangeExamplesTest {
   record Pay(int amount) implements Command<Object, Done> {}
 
@@ -89,30 +89,45 @@ class ChangeExamplesTest {
 
   @Test
   void the_stored_bytes_of_each_release_are_still_read() {
-    MachineSamples.check(WALLET, Path.of("src/test/samples/wallet.txt"), new Pay(5), new Balance());
+    MachineTestKit.of(WALLET)
+        .checkSamples(
+            Path.of("src/test/samples/wallet.txt"),
+            kit -> {
+              kit.ask(WALLET, "anna", new Pay(5));
+              kit.ask(WALLET, "anna", new Balance());
+            });
   }
 
   @Test
   void samples_find_undeclared_changes_and_grow_only_with_a_release(@TempDir Path directory)
       throws IOException {
     Path file = directory.resolve("new/wallet.txt");
-    MachineSamples.check(FIRST, file, new Pay(5), new Balance());
+    checkSamples(FIRST, file, new Pay(5));
     String first = Files.readString(file);
 
     assertFound(UNDECLARED, file, "renameClass");
     assertFound(first(50, 1), file, "changeEmptyState");
     assertFound(first(0, 100), file, "the events give");
-    MachineSamples.check(FIRST, file, new Pay(6));
+    checkSamples(FIRST, file, new Pay(6));
     assertEquals(first, Files.readString(file));
 
-    MachineSamples.check(WALLET, file, new Pay(5), new Balance());
+    checkSamples(WALLET, file, new Pay(5));
     assertEquals(Files.readString(Path.of("src/test/samples/wallet.txt")), Files.readString(file));
+  }
+
+  private static void checkSamples(MachineType<?, ?> type, Path file, Pay payment) {
+    MachineTestKit.of(type)
+        .checkSamples(
+            file,
+            kit -> {
+              kit.ask(type, "anna", payment);
+              kit.ask(type, "anna", new Balance());
+            });
   }
 
   private static void assertFound(MachineType<?, ?> type, Path file, String expected) {
     String failure =
-        assertThrows(AssertionError.class, () -> MachineSamples.check(type, file, new Pay(5)))
-            .getMessage();
+        assertThrows(AssertionError.class, () -> checkSamples(type, file, new Pay(5))).getMessage();
     assertTrue(failure.contains(expected), failure);
   }
 

@@ -30,7 +30,9 @@ class DocExamplesTest {
     "how-to/operating.md, OperatingExamplesTest, 7",
     "how-to/producing.md, ProducingExamplesTest, 8",
     "how-to/transactions.md, TransactionsExamplesTest, 2",
-    "how-to/state-machines.md, ../recipes/StateMachinesExamplesTest ChangeExamplesTest, 10",
+    "how-to/state-machines.md, ../recipes/StateMachinesExamplesTest, 8",
+    "how-to/schema-evolution.md, ChangeExamplesTest, 2",
+    "how-to/serialization.md, SerializationExamplesTest, 2",
     "how-to/testing.md, TestingExampleTest ApplicationInOneJvmTest ApplicationProcessesTest"
         + " ThreeNodesTest, 3"
   })

@@ -3,6 +3,7 @@ package io.tidemark.recipes.internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.machine.SchemaChange;
+import io.tidemark.machine.ValueConverter;
 import io.tidemark.machine.internal.SchemaChangeAccess;
 import io.tidemark.machine.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machine.internal.codec.ValueCodec;
@@ -12,6 +13,7 @@ import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * Stores values as machines do, for a replicated map. A value comes back as it was, or writing
@@ -35,7 +37,17 @@ public final class StrictJsonSerializer<V> implements Serializer<V>, Deserialize
    * @throws IllegalArgumentException when the class cannot be stored, or a migration does not fit
    */
   public static <V> StrictJsonSerializer<V> of(Class<V> type, SchemaChange... migrations) {
+    return of(type, List.of(), migrations);
+  }
+
+  /** Like {@link #of(Class, SchemaChange...)}, with converters for classes of other libraries. */
+  public static <V> StrictJsonSerializer<V> of(
+      Class<V> type, List<? extends ValueConverter<?, ?>> converters, SchemaChange... migrations) {
     SchemaHistory changes = SchemaHistory.NONE;
+    for (ValueConverter<?, ?> each : converters) {
+      changes =
+          changes.withConverter(each.type(), each.storedType(), each.toStored(), each.fromStored());
+    }
     for (SchemaChange each : migrations) {
       changes = changes.plus(SchemaChangeAccess.stepsOf(each));
     }

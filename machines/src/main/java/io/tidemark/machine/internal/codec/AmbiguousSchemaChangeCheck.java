@@ -33,7 +33,7 @@ final class AmbiguousSchemaChangeCheck {
             .mapToObj(
                 i ->
                     new JsonFormatResolver(
-                        new SchemaHistory(all.subList(i, all.size())),
+                        new SchemaHistory(all.subList(i, all.size()), changes.converters()),
                         PolymorphicFormat.Others.ALL,
                         loader))
             .toList();

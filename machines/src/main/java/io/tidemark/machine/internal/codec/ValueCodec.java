@@ -21,6 +21,7 @@ import io.tidemark.machine.internal.codec.schema.SchemaHistory;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.UnreadablePayloadException;
+import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -135,11 +136,19 @@ public final class ValueCodec {
     }
 
     ValueCodec states(Object empty) {
+      ValueConverters.Converter converter = changes.converters().find(empty.getClass());
       return create(
           "a state",
           false,
           TypeIntrospection.of(Object.class),
-          TypeIntrospection.familyOf(TypeIntrospection.classOf(empty))
+          TypeIntrospection.familyOf(
+                  converter == null ? TypeIntrospection.classOf(empty) : converter.type())
+              // The superclasses of a converted class need not be storable.
+              .filter(
+                  it ->
+                      converter == null
+                          || it == converter.type()
+                          || !it.isAssignableFrom(converter.type()))
               .filter(it -> ContainerTypes.within(it).isEmpty())
               .toList(),
           PolymorphicFormat.Others.ALL);
@@ -252,7 +261,7 @@ public final class ValueCodec {
       return json(version.suffix(), value, version.implied());
     }
     Class<?> own = TypeIntrospection.classOf(value);
-    PolymorphicFormat.Case found = version.cases().of(own);
+    PolymorphicFormat.Case found = version.cases().of(value, own);
     String name = found.name().concat(version.suffix());
     if (type.bindings.of(own) == null) {
       return json(name, value, found.format());

@@ -8,12 +8,18 @@ import java.util.stream.Stream;
 public final class DataFields {
   private DataFields() {}
 
-  /** A transient field is a cache, and so is a lazy value of Scala. */
+  /** Returns false for static and transient fields, and for lazy values of Scala and Kotlin. */
   public static boolean holdsData(Field field) {
-    return (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
-        && !field.getName().contains("bitmap$")
-        && !field.getName().contains("$lzy")
-        && Stream.of(field.getDeclaringClass().getDeclaredMethods())
-            .noneMatch(it -> it.getName().equals(field.getName() + "$lzycompute"));
+    return (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0 && !isLazy(field);
+  }
+
+  /** Returns whether a compiler has generated the field for a lazily computed value. */
+  public static boolean isLazy(Field field) {
+    String name = field.getName();
+    return name.contains("bitmap$")
+        || name.contains("$lzy")
+        || (name.endsWith("$delegate") && field.getType().getName().equals("kotlin.Lazy"))
+        || Stream.of(field.getDeclaringClass().getDeclaredMethods())
+            .anyMatch(it -> it.getName().equals(name + "$lzycompute"));
   }
 }

@@ -41,21 +41,30 @@ public final class StateFingerprint {
 
   private boolean hasSkipped;
 
-  private StateFingerprint(int values) {
+  private final ValueConverters converters;
+
+  private StateFingerprint(int values, ValueConverters converters) {
     left = values;
+    this.converters = converters;
+  }
+
+  /** Returns the fingerprint of a state whose type has no converters. */
+  public static int of(Object state, long events) {
+    return of(state, events, ValueConverters.NONE);
   }
 
   /**
    * @param events how many the machine has had
    */
-  public static int of(Object state, long events) {
+  public static int of(Object state, long events, ValueConverters converters) {
     boolean isThorough = events < THOROUGH_EVENTS || events % THOROUGH_EVENTS == 0;
-    return new StateFingerprint(isThorough ? THOROUGH_VALUES : USUAL_VALUES).visit(state);
+    return new StateFingerprint(isThorough ? THOROUGH_VALUES : USUAL_VALUES, converters)
+        .visit(state);
   }
 
   /** Returns whether even the thorough fingerprint leaves out a part of the state. */
-  public static boolean isPartial(Object state) {
-    StateFingerprint thorough = new StateFingerprint(THOROUGH_VALUES);
+  public static boolean isPartial(Object state, ValueConverters converters) {
+    StateFingerprint thorough = new StateFingerprint(THOROUGH_VALUES, converters);
     thorough.visit(state);
     return thorough.hasSkipped;
   }
@@ -107,6 +116,10 @@ public final class StateFingerprint {
   }
 
   private int hashByShape(Object value) {
+    if (converters.hides(value)) {
+      // Its fields may be caches, and running its converter has no bounded cost.
+      return skipped(0);
+    }
     ClassLayout shape = ClassLayout.of(value.getClass());
     return switch (shape.kind()) {
       case HIDDEN -> 0;

@@ -7,6 +7,7 @@ import io.tidemark.machine.internal.core.model.MachineLogic.Decision;
 import io.tidemark.machine.internal.core.model.MachineLogic.ExternalCallAction;
 import io.tidemark.machine.internal.core.model.MachineSettings;
 import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.TreeMap;
@@ -35,6 +36,11 @@ record CheckedMachineLogic<S>(
   @Override
   public S empty() {
     return logic.empty();
+  }
+
+  @Override
+  public ValueConverters converters() {
+    return logic.converters();
   }
 
   @Override
@@ -90,10 +96,14 @@ record CheckedMachineLogic<S>(
   @Override
   public Payload query(S state, Payload query) {
     if (!query.type().isEmpty()) {
-      return checks.guarded(
-          () -> "The handler of " + query.type(), () -> logic.query(state, query));
+      Payload answer =
+          checks.guarded(() -> "The handler of " + query.type(), () -> logic.query(state, query));
+      if (checks.samples != null) {
+        checks.samples.addQuery(state, query, answer);
+      }
+      return answer;
     }
-    return new Payload("", StandardCharsets.UTF_8.encode(ObjectDump.of(state)));
+    return new Payload("", StandardCharsets.UTF_8.encode(checks.dump(state)));
   }
 
   @Override

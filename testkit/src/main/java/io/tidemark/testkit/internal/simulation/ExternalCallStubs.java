@@ -36,7 +36,7 @@ final class ExternalCallStubs {
     this.hasFaults = !time.isCalm;
   }
 
-  private MachineTypeLogic<?> logicOf(ReleaseUnderTest<?> release) {
+  MachineTypeLogic<?> logicOf(ReleaseUnderTest<?> release) {
     if (!ofTest.get().equals(current)) {
       current = ofTest.get();
       logics.clear();

@@ -8,6 +8,7 @@ import io.tidemark.machine.internal.core.model.MachineLogic.Decision;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.UnreadablePayloadException;
 import io.tidemark.machine.internal.reflect.StateFingerprint;
+import io.tidemark.testkit.internal.samples.SampleRecorder;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
@@ -30,6 +31,9 @@ final class HandlerChecks<S> {
   final MachineTypeLogic<S> logic;
   final ReleaseUnderTest<S> release;
   private final VirtualTime time;
+
+  /** Null unless the test records samples. */
+  SampleRecorder<S> samples;
 
   /** Null for the newest release, which must read everything. */
   private final HandlerChecks<?> newer;
@@ -85,6 +89,9 @@ final class HandlerChecks<S> {
           Payload reply = guarded(handler, () -> decision.reply().apply(after));
           requireUnchanged(handler, after, contentsOf(after));
           checkRules(state, call, reply, after);
+          if (samples != null) {
+            samples.addCommand(state, command, decision, reply, after);
+          }
           query(after);
           return reply;
         });
@@ -213,13 +220,13 @@ final class HandlerChecks<S> {
         (event, state) -> {
           Supplier<String> handler = () -> "The handler of " + nameOf(event);
           S usual = guarded(handler, () -> logic.apply(state, event));
-          int expected = StateFingerprint.of(usual, 0);
+          int expected = StateFingerprint.of(usual, 0, logic.converters());
           for (S other :
               guarded(
                   handler,
                   () -> IterationOrderVariation.resultsOf(() -> logic.apply(state, event)))) {
             // Replicas compare the same, so the order of a set or a view in the state may differ.
-            if (expected != StateFingerprint.of(other, 0)) {
+            if (expected != StateFingerprint.of(other, 0, logic.converters())) {
               time.fail(
                   "%s is not deterministic. Does it use the order of Set.of, Map.of or their copyOf? That differs between JVMs, so sort first.%nState:  %s%nFirst:  %s%nSecond: %s"
                       .formatted(
@@ -242,11 +249,15 @@ final class HandlerChecks<S> {
   }
 
   private String contentsOf(S state) {
-    return contents.computeIfAbsent(state, ObjectDump::of);
+    return contents.computeIfAbsent(state, this::dump);
+  }
+
+  String dump(Object state) {
+    return ObjectDump.of(state, logic.converters());
   }
 
   private void requireUnchanged(Supplier<String> handler, S state, String before) {
-    String now = ObjectDump.of(state);
+    String now = dump(state);
     if (!now.equals(before)) {
       time.fail(
           "%s has changed its state. States must be immutable.%nBefore: %s%nAfter:  %s"

@@ -186,10 +186,10 @@ final class MachineSimulationRun<S> {
     cluster.partition.replay(0, position, (id, event) -> checks.replay(states, id, event));
     S replayed = states.getOrDefault(ID, checks.logic.empty());
     String found = UTF_8.decode(reply.value().bytes()).toString();
-    if (!found.equals(ObjectDump.of(replayed))) {
+    if (!found.equals(checks.dump(replayed))) {
       time.fail(
           "A replica differs from a replay of all events.%nReplica: %s%nReplay:  %s"
-              .formatted(found, ObjectDump.of(replayed)),
+              .formatted(found, checks.dump(replayed)),
           null);
     }
   }

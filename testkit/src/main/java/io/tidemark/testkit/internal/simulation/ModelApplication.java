@@ -9,6 +9,10 @@ import io.tidemark.machine.MachineType;
 import io.tidemark.machine.internal.CodecContext;
 import io.tidemark.machine.internal.core.MachinesStatus;
 import io.tidemark.machine.internal.core.messaging.MessagesStatus;
+import io.tidemark.testkit.internal.samples.SampleFile;
+import io.tidemark.testkit.internal.samples.SampleReader;
+import io.tidemark.testkit.internal.samples.SampleRecorder;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -82,6 +86,21 @@ public final class ModelApplication {
       throw new IllegalArgumentException(missing(type.name()));
     }
     return (ModelMachines<S>) types.get(type.name());
+  }
+
+  /** Records the values of a scenario, and then verifies and extends the sample file. */
+  public void checkSamples(Path file, Runnable scenario) {
+    Map<String, SampleReader<?>> readers = new LinkedHashMap<>();
+    types.forEach((name, machines) -> readers.put(name, startRecording(machines.checks)));
+    scenario.run();
+    settle();
+    SampleFile.check(file, readers);
+  }
+
+  private <S> SampleReader<S> startRecording(HandlerChecks<S> checks) {
+    checks.samples = new SampleRecorder<>(checks.logic);
+    return new SampleReader<>(
+        checks.samples, call -> stubs.logicOf(checks.release).decodeRequest(call), checks::dump);
   }
 
   private static String missing(String type) {

@@ -1,6 +1,7 @@
 package io.tidemark.testkit.internal.simulation;
 
 import io.tidemark.machine.internal.reflect.DataFields;
+import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
@@ -39,10 +40,19 @@ public final class ObjectDump {
   /** The objects between the first one and the current one. */
   private final Set<Object> path = Collections.newSetFromMap(new IdentityHashMap<>(4));
 
-  private ObjectDump() {}
+  private final ValueConverters converters;
+
+  private ObjectDump(ValueConverters converters) {
+    this.converters = converters;
+  }
 
   public static String of(Object value) {
-    return new ObjectDump().text(value);
+    return of(value, ValueConverters.NONE);
+  }
+
+  /** Shows the stored form of converted classes, whose fields may be caches. */
+  static String of(Object value, ValueConverters converters) {
+    return new ObjectDump(converters).text(value);
   }
 
   private String text(Object value) {
@@ -58,7 +68,8 @@ public final class ObjectDump {
     if (!path.add(value)) {
       return "(cycle)";
     }
-    String text = parts(withoutScala(value));
+    String text =
+        converters.hides(value) ? text(converters.contentsOf(value)) : parts(withoutScala(value));
     path.remove(value);
     return text;
   }

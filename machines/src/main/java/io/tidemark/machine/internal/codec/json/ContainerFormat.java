@@ -9,6 +9,7 @@ import io.tidemark.machine.internal.codec.schema.ContainerType;
 import io.tidemark.machine.internal.codec.schema.ContainerTypes;
 import io.tidemark.machine.internal.codec.schema.HashCollisionLimit;
 import io.tidemark.machine.internal.codec.schema.JsonFormat;
+import io.tidemark.machine.internal.codec.schema.OpaqueClasses;
 import io.tidemark.machine.internal.codec.schema.ScalarFormat;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
 import java.io.IOException;
@@ -65,7 +66,13 @@ final class ContainerFormat implements JsonFormat {
 
   @Override
   public void write(Object value, JsonGenerator out) throws IOException {
-    ContainerType container = containerOf(value);
+    ContainerType container =
+        value.getClass() == declared ? allowed.get(0) : ContainerTypes.of(value);
+    if (container == null) {
+      write(standardCopyOf(value), out);
+      return;
+    }
+    requireRestorable(value, container);
     String order = container.order() == ContainerType.Order.SORTED ? orderOf(value) : "";
     boolean isTagged = container != allowed.get(0) || !order.isEmpty();
     if (isTagged) {
@@ -106,20 +113,39 @@ final class ContainerFormat implements JsonFormat {
     }
   }
 
-  private ContainerType containerOf(Object value) {
-    ContainerType container =
-        value.getClass() == declared ? allowed.get(0) : ContainerTypes.of(value);
+  /**
+   * Copies another library's list, set or map through its interface, and never reads its fields.
+   */
+  private Object standardCopyOf(Object value) {
+    ContainerType substitute = ContainerTypes.substituteFor(value);
+    requireRestorable(value, substitute);
+    List<Object> elements = new ArrayList<>();
+    for (Object each : ContainerType.elementsOf(value)) {
+      // Some maps reuse one entry object during an iteration.
+      elements.add(values == null ? each : new AbstractMap.SimpleEntry<>((Map.Entry<?, ?>) each));
+    }
+    Object copy = create(substitute, ContainerType.comparatorOf(value), elements);
+    if (OpaqueClasses.hasEquals(value.getClass()) && !value.equals(copy)) {
+      throw notRestorable(value);
+    }
+    return copy;
+  }
+
+  private static CodecException notRestorable(Object value) {
+    return new CodecException(
+        "this %s cannot be created again; copy it into a standard collection, or register a ValueConverter for the class that contains it",
+        value.getClass().getTypeName());
+  }
+
+  private void requireRestorable(Object value, ContainerType container) {
     if (container == null
         || !allowed.contains(container)
         || container.order() == ContainerType.Order.NONE && hidesComparator(value)
         || (value instanceof EnumSet || value instanceof EnumMap) && !keyClass.isEnum()
         || (value instanceof MapPSet || value instanceof MapPBag)
             && !isInHashOrder((Collection<?>) value)) {
-      throw new CodecException(
-          "this %s cannot be created again; copy it into a standard collection",
-          value.getClass().getTypeName());
+      throw notRestorable(value);
     }
-    return container;
   }
 
   /** A comparator also decides which keys are found. */
@@ -155,7 +181,7 @@ final class ContainerFormat implements JsonFormat {
         .orElseThrow(
             () ->
                 new CodecException(
-                    "the comparator of a %s is code, which cannot be stored; use the natural order of its elements, or its reverse",
+                    "the comparator of a %s is code, which cannot be stored; use the natural order of its elements or its reverse, or register a ValueConverter for the class that contains it",
                     sorted.getClass().getSimpleName()));
   }
 

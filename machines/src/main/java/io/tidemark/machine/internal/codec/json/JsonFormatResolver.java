@@ -113,6 +113,8 @@ public final class JsonFormatResolver {
     ScalarFormat scalar = ScalarFormat.ALL.get(raw);
     if (scalar != null) {
       return isOfCallers ? CallerValueLimits.applyTo(scalar) : scalar;
+    } else if (later.converters().find(raw) != null) {
+      return CustomConverterFormat.of(type, later.converters(), this::of);
     } else if (raw.isEnum() || isCase && EnumConstants.isEnum(raw)) {
       return ofEnum(raw);
     } else if (!isCase && TypeIntrospection.isVague(raw)) {
@@ -128,21 +130,8 @@ public final class JsonFormatResolver {
       PolymorphicFormat cases = cases(type, PolymorphicFormat.Others.NONE);
       TypeIntrospection.casesOf(raw).forEach(it -> ofCase(cases.declare(it).type()));
       return cases;
-    } else if (TypeIntrospection.isOfLibrary(raw)) {
-      throw new CodecException(
-          "%s cannot be stored as JSON; use a plain value, such as a text, or bind the message to one of Akka's serializers",
-          raw.getName());
-    } else if (TypeIntrospection.isAbstract(raw)) {
-      throw new CodecException(
-          "%s is abstract, so its classes are unknown; seal it", raw.getName());
     }
-    ObjectInstantiator creator = ObjectInstantiator.of(raw);
-    if (creator == null) {
-      throw new CodecException(
-          "%s cannot be created from its fields; make it a record in an open package, or bind it to one of Akka's serializers",
-          raw.getName());
-    }
-    return new ObjectFormat(type, creator, later.ofFields(raw), this::of);
+    return new ObjectFormat(type, ObjectInstantiator.of(raw), later.ofFields(raw), this::of);
   }
 
   private ScalarFormat ofEnum(Class<?> type) {

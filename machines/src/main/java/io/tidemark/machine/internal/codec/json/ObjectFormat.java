@@ -9,6 +9,7 @@ import io.tidemark.machine.internal.codec.schema.CodecException;
 import io.tidemark.machine.internal.codec.schema.ContainerType;
 import io.tidemark.machine.internal.codec.schema.JsonFormat;
 import io.tidemark.machine.internal.codec.schema.ObjectInstantiator;
+import io.tidemark.machine.internal.codec.schema.OpaqueClasses;
 import io.tidemark.machine.internal.codec.schema.ScalarFormat;
 import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
 import io.tidemark.machine.internal.codec.schema.StructuralEquality;
@@ -51,6 +52,9 @@ public final class ObjectFormat implements JsonFormat {
   /** The fields that are not stored, because the constructor computes them. */
   private final List<Field> derived;
 
+  /** Whether equal stored fields are not enough to prove that a copy equals its original. */
+  private final boolean needsEqualsCheck;
+
   /**
    * Whether a release between that version and today would not get a removed field's substitute.
    */
@@ -66,6 +70,7 @@ public final class ObjectFormat implements JsonFormat {
       Function<JavaType, JsonFormat> formats) {
     this.type = declared.getRawClass();
     this.creator = creator;
+    this.needsEqualsCheck = creator.isSingleton() || OpaqueClasses.hasTransientFields(type);
     this.derived =
         TypeIntrospection.fieldsOf(type).stream()
             .filter(it -> !creator.fields().contains(it) && it.trySetAccessible())
@@ -212,14 +217,21 @@ public final class ObjectFormat implements JsonFormat {
   private Object[] valuesOf(Object value) {
     if (TypeIntrospection.classOf(value) != type) {
       throw new CodecException(
-          "a %s would come back as a %s; declare a sealed type",
-          value.getClass().getName(), type.getSimpleName());
+          "a %s would come back as a %s; declare a sealed type%s",
+          value.getClass().getName(), type.getSimpleName(), CodecException.OR_CONVERTER);
     }
     Object[] values = new Object[creator.fields().size()];
     for (int i = 0; i < values.length; i++) {
       values[i] = TypeIntrospection.get(creator.fields().get(i), value);
     }
     Object copy = creator.create(type, values);
+    if (needsEqualsCheck && !value.equals(copy)) {
+      throw CodecException.needsConverter(
+          type,
+          creator.isSingleton()
+              ? "is stored as a singleton, but this is a second instance; use the constant"
+              : "would lose the contents of its transient fields; make them ordinary fields");
+    }
     for (int i = 0; i < derived.size(); i++) {
       Field field = derived.get(i);
       if (!StructuralEquality.same(
@@ -227,7 +239,8 @@ public final class ObjectFormat implements JsonFormat {
         throw CodecException.inField(
             type,
             field.getName(),
-            "the constructor does not restore it; make it a parameter, or transient");
+            "the constructor does not restore it; make it a parameter or transient"
+                + CodecException.OR_CONVERTER);
       }
     }
     return values;

@@ -12,6 +12,7 @@ import io.tidemark.machine.internal.codec.schema.ScalarFormat;
 import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
 import io.tidemark.machine.internal.codec.schema.SchemaHistory;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -125,7 +126,18 @@ public final class PolymorphicFormat implements JsonFormat {
     return added;
   }
 
-  public Case of(Class<?> type) {
+  /** Returns the case under whose name a value is stored, given the class that it stands for. */
+  public Case of(Object value, Class<?> visible) {
+    ValueConverters.Converter converter = later.converters().find(value.getClass());
+    // The converter's class is a stable name, whereas its subclasses may be private to a library.
+    return converter == null
+            || byClass.containsKey(visible)
+            || !declared.isTypeOrSuperTypeOf(converter.type())
+        ? of(visible)
+        : of(converter.type());
+  }
+
+  private Case of(Class<?> type) {
     Case known = byClass.get(type);
     return known != null ? known : byClass.computeIfAbsent(type, this::undeclared);
   }
@@ -139,8 +151,10 @@ public final class PolymorphicFormat implements JsonFormat {
         .orElseThrow(
             () ->
                 new CodecException(
-                    "%s does not declare the class %s; use that class, or a sealed type with it",
-                    declared.getRawClass().getSimpleName(), type.getName()));
+                    "%s does not declare the class %s; declare that class or a sealed type with it%s",
+                    declared.getRawClass().getSimpleName(),
+                    type.getName(),
+                    CodecException.OR_CONVERTER));
   }
 
   public Case named(String name) {
@@ -159,11 +173,16 @@ public final class PolymorphicFormat implements JsonFormat {
       return known;
     }
     Class<?> type =
-        STANDARD.containsKey(name) || others == Others.STANDARD ? STANDARD.get(name) : load(name);
-    return type == null || !declared.isTypeOrSuperTypeOf(type)
-        ? null
-        : byName.computeIfAbsent(
-            name, it -> new Case(name, TypeIntrospection.narrow(declared, type)));
+        STANDARD.containsKey(name) ? STANDARD.get(name) : later.converters().classNamed(name);
+    if (type == null && others == Others.ALL) {
+      type = load(name);
+    }
+    return type == null || !declared.isTypeOrSuperTypeOf(type) ? null : remember(name, type);
+  }
+
+  private Case remember(String name, Class<?> type) {
+    return byName.computeIfAbsent(
+        name, it -> new Case(name, TypeIntrospection.narrow(declared, type)));
   }
 
   private Class<?> load(String name) {
@@ -189,7 +208,7 @@ public final class PolymorphicFormat implements JsonFormat {
 
   @Override
   public void write(Object value, JsonGenerator out) throws IOException {
-    Case found = of(TypeIntrospection.classOf(value));
+    Case found = of(value, TypeIntrospection.classOf(value));
     out.writeStartObject();
     out.writeFieldName(found.name());
     found.format().write(value, out);

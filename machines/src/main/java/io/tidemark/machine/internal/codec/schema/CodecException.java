@@ -4,10 +4,19 @@ import com.fasterxml.jackson.core.JsonParseException;
 
 /** A type or a value has no exact form, or stored JSON does not fit its class. */
 public final class CodecException extends IllegalArgumentException {
+  /** The end of a list of remedies. It is the only one for a class that the user cannot change. */
+  public static final String OR_CONVERTER =
+      ", or register a ValueConverter for the class (see MachineType.withConverter)";
+
   private boolean namesField;
 
   public CodecException(String format, Object... arguments) {
     super(format.formatted(arguments));
+  }
+
+  /** Rejects a class, with a description of the problem that ends in a first remedy. */
+  public static CodecException needsConverter(Class<?> type, String problem) {
+    return new CodecException("%s %s%s", type.getTypeName(), problem, OR_CONVERTER);
   }
 
   /** Names the innermost field in which something has failed. */

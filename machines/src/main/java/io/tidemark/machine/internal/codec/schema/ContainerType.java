@@ -100,11 +100,27 @@ public record ContainerType(Class<?> type, Order order, Function<Content, Object
   /** Returns null for a value that is not sorted. */
   public static Comparator<?> comparatorOf(Object value) {
     if (value instanceof SortedSet<?> it) {
-      return it.comparator() == null ? Comparator.naturalOrder() : it.comparator();
+      return standardized(it.comparator());
     } else if (value instanceof SortedMap<?, ?> it) {
-      return it.comparator() == null ? Comparator.naturalOrder() : it.comparator();
+      return standardized(it.comparator());
     }
     return value instanceof scala.collection.SortedOps<?, ?> it ? it.ordering() : null;
+  }
+
+  /** Guava and Kotlin have their own comparators for the natural order and its reverse. */
+  private static Comparator<?> standardized(Comparator<?> comparator) {
+    if (comparator == null) {
+      return Comparator.naturalOrder();
+    }
+    return switch (comparator.getClass().getName()) {
+      case "com.google.common.collect.NaturalOrdering",
+          "kotlin.comparisons.NaturalOrderComparator" ->
+          Comparator.naturalOrder();
+      case "com.google.common.collect.ReverseNaturalOrdering",
+          "kotlin.comparisons.ReverseOrderComparator" ->
+          Comparator.reverseOrder();
+      default -> comparator;
+    };
   }
 
   /** A view such as {@code unmodifiableSet} shows only here which order it hides. */

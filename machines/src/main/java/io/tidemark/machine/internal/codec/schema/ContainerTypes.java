@@ -16,6 +16,7 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.LinkedList;
@@ -160,19 +161,11 @@ public final class ContainerTypes {
       new ClassValue<>() {
         @Override
         protected Class<?> computeValue(Class<?> type) {
-          if (Modifier.isPublic(type.getModifiers())
-              || !type.getPackageName().matches("java\\.util|org\\.pcollections")) {
-            return type;
-          } else if (EnumSet.class.isAssignableFrom(type)) {
-            return EnumSet.class;
-          } else if (Set.class.isAssignableFrom(type)) {
-            return SortedSet.class.isAssignableFrom(type) ? NavigableSet.class : Set.class;
-          } else if (Map.class.isAssignableFrom(type)) {
-            return SortedMap.class.isAssignableFrom(type) ? NavigableMap.class : Map.class;
-          } else if (List.class.isAssignableFrom(type)) {
-            return List.class;
-          }
-          return Collection.class.isAssignableFrom(type) ? Collection.class : type;
+          boolean isPrivate =
+              Modifier.isPublic(type.getModifiers())
+                  ? type.getName().matches("kotlin[.]collections[.](Empty|builders[.]).*")
+                  : type.getPackageName().matches("java[.]util|org[.]pcollections");
+          return isPrivate ? interfaceOf(type) : type;
         }
       };
 
@@ -180,6 +173,28 @@ public final class ContainerTypes {
   public static final Map<String, Comparator<?>> COMPARATORS = comparators();
 
   private ContainerTypes() {}
+
+  private static Class<?> interfaceOf(Class<?> type) {
+    if (EnumSet.class.isAssignableFrom(type)) {
+      return EnumSet.class;
+    } else if (Set.class.isAssignableFrom(type)) {
+      return SortedSet.class.isAssignableFrom(type) ? NavigableSet.class : Set.class;
+    } else if (Map.class.isAssignableFrom(type)) {
+      return SortedMap.class.isAssignableFrom(type) ? NavigableMap.class : Map.class;
+    } else if (List.class.isAssignableFrom(type)) {
+      return List.class;
+    }
+    return Collection.class.isAssignableFrom(type) ? Collection.class : type;
+  }
+
+  /**
+   * Returns the unmodifiable container that replaces another library's list, set or map. Returns
+   * null for other values, such as a priority queue, which no replacement would be equal to.
+   */
+  public static ContainerType substituteFor(Object value) {
+    Class<?> type = interfaceOf(value.getClass());
+    return type == Collection.class || value instanceof IdentityHashMap ? null : BY_CLASS.get(type);
+  }
 
   private static Map<String, Comparator<?>> comparators() {
     Map<String, Comparator<?>> all = new HashMap<>();

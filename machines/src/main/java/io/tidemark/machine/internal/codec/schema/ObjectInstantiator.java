@@ -1,6 +1,7 @@
 package io.tidemark.machine.internal.codec.schema;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.tidemark.machine.internal.reflect.DataFields;
 import java.lang.invoke.MethodHandles;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Constructor;
@@ -17,8 +18,9 @@ import java.util.stream.Stream;
  * Creates an object from the values of its fields.
  *
  * @param fields in the order of these values
+ * @param isSingleton whether the call always returns the same instance
  */
-public record ObjectInstantiator(List<Field> fields, Call call) {
+public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingleton) {
   /** A modifier that Java 17 does not name. */
   private static final int ENUM = 0x4000;
 
@@ -26,19 +28,70 @@ public record ObjectInstantiator(List<Field> fields, Call call) {
     Object with(Object[] values) throws ReflectiveOperationException;
   }
 
-  /** Returns null for a class without a constructor that fits. */
+  private ObjectInstantiator(List<Field> fields, Call call) {
+    this(fields, call, false);
+  }
+
+  /** Throws for a class whose instances cannot be restored exactly from their fields. */
   public static ObjectInstantiator of(Class<?> type) {
-    for (Field field : type.getFields()) {
-      if (field.getName().equals("MODULE$") && field.trySetAccessible()) {
-        return new ObjectInstantiator(List.of(), values -> field.get(null));
-      }
+    boolean isAbstract = TypeIntrospection.isAbstract(type);
+    Object singleton =
+        isAbstract || TypeIntrospection.isOfLibrary(type)
+            ? null
+            : SharedInstances.singletonOf(type);
+    if (singleton != null) {
+      return new ObjectInstantiator(List.of(), values -> singleton, true);
     }
+    String problem = OpaqueClasses.problemOf(type);
+    if (problem != null) {
+      throw CodecException.needsConverter(type, problem);
+    } else if (isAbstract) {
+      throw CodecException.needsConverter(type, "is abstract, so its classes are unknown; seal it");
+    } else if (SharedInstances.reliesOnIdentity(type)) {
+      throw CodecException.needsConverter(
+          type, "has constants that no copy would be equal to; make it an enum, implement equals");
+    }
+    ObjectInstantiator found = withBestConstructor(type);
+    if (found == null || found.mayLoseCapturedArgument(type)) {
+      throw CodecException.needsConverter(
+          type, "cannot be created from its fields; make it a record in an open package");
+    }
+    return found;
+  }
+
+  /** A lazy property of Kotlin can capture a constructor argument that no field holds. */
+  private boolean mayLoseCapturedArgument(Class<?> type) {
+    return isKotlin(type)
+        && Stream.of(type.getDeclaredFields()).anyMatch(DataFields::isLazy)
+        && SharedInstances.constructorsOf(type)
+            .anyMatch(it -> it.getParameterCount() > fields.size());
+  }
+
+  private static boolean isKotlin(Class<?> type) {
+    return Stream.of(type.getDeclaredAnnotations())
+        .anyMatch(it -> it.annotationType().getName().equals("kotlin.Metadata"));
+  }
+
+  /**
+   * Kotlin omits the names of parameters, but declares the primary constructor's properties first.
+   */
+  private static List<Field> fieldsByPosition(Constructor<?> constructor, List<Field> all) {
+    Class<?> type = constructor.getDeclaringClass();
+    int count = constructor.getParameterCount();
+    List<Field> fields =
+        count < all.size() && isKotlin(type)
+            ? all.stream().filter(it -> it.getDeclaringClass() == type).limit(count).toList()
+            : all;
+    List<Class<?>> types = fields.stream().<Class<?>>map(Field::getType).toList();
+    return types.equals(List.of(constructor.getParameterTypes())) ? fields : null;
+  }
+
+  private static ObjectInstantiator withBestConstructor(Class<?> type) {
     List<Field> all = TypeIntrospection.fieldsOf(type);
     if (type.isHidden()
         || !all.stream().allMatch(it -> !it.isSynthetic() && it.trySetAccessible())) {
       return null;
     }
-    List<Class<?>> types = all.stream().<Class<?>>map(Field::getType).toList();
     return Stream.of(type.getDeclaredConstructors())
         .filter(Constructor::trySetAccessible)
         .sorted(
@@ -53,9 +106,8 @@ public record ObjectInstantiator(List<Field> fields, Call call) {
               } else if (named != null) {
                 return new ObjectInstantiator(named, callOf(it));
               }
-              return List.of(it.getParameterTypes()).equals(types)
-                  ? new ObjectInstantiator(all, callOf(it))
-                  : null;
+              List<Field> ordered = fieldsByPosition(it, all);
+              return ordered == null ? null : new ObjectInstantiator(ordered, callOf(it));
             })
         .filter(Objects::nonNull)
         .reduce((best, it) -> it.fields().size() > best.fields().size() ? it : best)
@@ -112,15 +164,18 @@ public record ObjectInstantiator(List<Field> fields, Call call) {
       created = call.with(values);
     } catch (ReflectiveOperationException e) {
       throw new CodecException(
-          "the constructor of %s fails: %s; let it accept stored values",
-          type.getSimpleName(), Objects.requireNonNullElse(e.getCause(), e));
+          "the constructor of %s fails: %s; let it accept stored values%s",
+          type.getSimpleName(),
+          Objects.requireNonNullElse(e.getCause(), e),
+          CodecException.OR_CONVERTER);
     }
     for (int i = 0; i < values.length; i++) {
       if (!holds(fields.get(i), created, values[i])) {
         throw CodecException.inField(
             type,
             fields.get(i).getName(),
-            "the constructor changes its value; move that step into a factory method");
+            "the constructor changes its value; move that step into a factory method"
+                + CodecException.OR_CONVERTER);
       }
     }
     return created;

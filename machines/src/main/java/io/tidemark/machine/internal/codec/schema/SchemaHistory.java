@@ -1,16 +1,43 @@
 package io.tidemark.machine.internal.codec.schema;
 
 import com.fasterxml.jackson.databind.JavaType;
+import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The steps of migrations, oldest first. */
-public record SchemaHistory(List<SchemaChangeStep> all) {
-  public static final SchemaHistory NONE = new SchemaHistory(List.of());
+/**
+ * Holds what an application has declared about the stored form of its classes.
+ *
+ * @param all the steps of the schema changes, oldest first
+ * @param converters apply in every version
+ */
+public record SchemaHistory(List<SchemaChangeStep> all, ValueConverters converters) {
+  public static final SchemaHistory NONE = new SchemaHistory(List.of(), ValueConverters.NONE);
+
+  /** Adds a converter, unless it would replace the format of a standard class. */
+  @SuppressWarnings("unchecked") // Each function receives only instances of its declared class.
+  public SchemaHistory withConverter(
+      Class<?> type, Class<?> stored, Function<?, ?> toStored, Function<?, ?> fromStored) {
+    if (type.isPrimitive()
+        || ScalarFormat.ALL.keySet().stream().anyMatch(type::isAssignableFrom)
+        || !ContainerTypes.within(type).isEmpty()) {
+      throw new CodecException(
+          "%s has a built-in format, which a converter cannot replace; wrap it in a class of your own, and convert that class",
+          type.getTypeName());
+    }
+    var converter =
+        new ValueConverters.Converter(
+            type,
+            stored,
+            (Function<Object, Object>) toStored,
+            (Function<Object, Object>) fromStored);
+    return new SchemaHistory(all, converters.plus(converter));
+  }
 
   /** Throws if a step cannot follow the earlier ones. */
   public SchemaHistory plus(List<SchemaChangeStep> more) {
@@ -23,14 +50,14 @@ public record SchemaHistory(List<SchemaChangeStep> all) {
       }
       if (change instanceof SchemaChangeStep.Converted it
           && it.from() != it.type()
-          && !new SchemaHistory(next).ofContent(it.type()).isEmpty()) {
+          && !new SchemaHistory(next, converters).ofContent(it.type()).isEmpty()) {
         throw new CodecException(
             "%s is converted from %s, so let its earlier changes name that class",
             it.type().getName(), it.from().getName());
       }
       next.add(change);
     }
-    return new SchemaHistory(List.copyOf(next));
+    return new SchemaHistory(List.copyOf(next), converters);
   }
 
   public int version() {
@@ -43,7 +70,8 @@ public record SchemaHistory(List<SchemaChangeStep> all) {
 
   /** Those that a value of this version has not had. */
   public SchemaHistory after(int version) {
-    return new SchemaHistory(all.stream().filter(it -> it.version() > version).toList());
+    return new SchemaHistory(
+        all.stream().filter(it -> it.version() > version).toList(), converters);
   }
 
   /** Those that change the JSON of a class, newest first. */

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.schema;
 
+import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,27 +16,48 @@ import java.util.Spliterator;
  * Compares values by their fields. The application's {@code equals} may be missing, and ignores the
  * order of sets and maps.
  */
-public enum StructuralEquality {
-  /** Collections may have different classes. Their order counts if both keep one. */
-  CONTENT,
+public final class StructuralEquality {
+  private enum Mode {
+    /** Collections may have different classes. Their order counts if both keep one. */
+    CONTENT,
 
-  /** Like {@link #CONTENT}, but the order of sets and maps never counts. */
-  ANY_ORDER,
+    /** Like {@link #CONTENT}, but the order of sets and maps never counts. */
+    ANY_ORDER,
 
-  /** The second value is a copy, and must also keep each order that the first one keeps. */
-  COPY,
+    /** The second value is a copy, and must also keep each order that the first one keeps. */
+    COPY,
 
-  /** Collections must have the same classes, too. */
-  CLASSES;
+    /** Collections must have the same classes, too. */
+    CLASSES
+  }
+
+  public static final StructuralEquality CONTENT =
+      new StructuralEquality(Mode.CONTENT, ValueConverters.NONE);
+  public static final StructuralEquality ANY_ORDER =
+      new StructuralEquality(Mode.ANY_ORDER, ValueConverters.NONE);
+  public static final StructuralEquality CLASSES =
+      new StructuralEquality(Mode.CLASSES, ValueConverters.NONE);
+  private static final StructuralEquality COPY =
+      new StructuralEquality(Mode.COPY, ValueConverters.NONE);
+
+  private final Mode mode;
+  private final ValueConverters converters;
+  private final StructuralHash hashes;
+
+  private StructuralEquality(Mode mode, ValueConverters converters) {
+    this.mode = mode;
+    this.converters = converters;
+    this.hashes = new StructuralHash(converters);
+  }
+
+  /** Returns a comparison that does not read the fields of converted classes. */
+  public StructuralEquality using(ValueConverters converters) {
+    return new StructuralEquality(mode, converters);
+  }
 
   /** Whether both have the same {@link #CONTENT}. */
   public static boolean same(Object one, Object other) {
     return CONTENT.match(one, other);
-  }
-
-  /** For the values of two callers, which may have filled their sets in different orders. */
-  public static boolean sameInAnyOrder(Object one, Object other) {
-    return ANY_ORDER.match(one, other);
   }
 
   /** Throws unless a serializer has returned a {@link #COPY}. */
@@ -57,6 +79,9 @@ public enum StructuralEquality {
         || one instanceof Enum) {
       return one.equals(other);
     }
+    if (converters.hides(one)) {
+      return matchConverted(one, other);
+    }
     Class<?> type = TypeIntrospection.classOf(one);
     boolean isSameClass = type == TypeIntrospection.classOf(other);
     ScalarFormat scalar = ScalarFormat.ALL.get(type);
@@ -67,12 +92,31 @@ public enum StructuralEquality {
     }
     Collection<?> elements = one instanceof Record ? null : ContainerType.elementsOf(one);
     if (elements != null) {
-      return (isSameClass || this != CLASSES) && matchContainers(one, elements, other);
+      return (isSameClass || mode != Mode.CLASSES) && matchContainers(one, elements, other);
     }
     if (StructuralHash.isOpaque(type)) {
       return one.equals(other);
     }
-    return isSameClass && matchFields(TypeIntrospection.fieldsOf(type), one, other);
+    return isSameClass
+        && matchFields(TypeIntrospection.fieldsOf(type), one, other)
+        && (one instanceof Record || matchTransientFields(type, one, other));
+  }
+
+  /** Equal values can have different stored forms, for example if these list a hash table. */
+  private boolean matchConverted(Object one, Object other) {
+    if (OpaqueClasses.hasEquals(one.getClass())) {
+      return one.equals(other);
+    }
+    return one.getClass() == other.getClass()
+        && match(converters.contentsOf(one), converters.contentsOf(other));
+  }
+
+  /**
+   * {@link #CLASSES} decides whether a value may be omitted, so any doubt counts as a difference.
+   */
+  private boolean matchTransientFields(Class<?> type, Object one, Object other) {
+    return !OpaqueClasses.hasTransientFields(type)
+        || (OpaqueClasses.hasEquals(type) ? one.equals(other) : mode != Mode.CLASSES);
   }
 
   private boolean matchFields(List<Field> fields, Object one, Object other) {
@@ -94,7 +138,7 @@ public enum StructuralEquality {
       return false;
     }
     boolean isOrdered = keepsOrder(one) && keepsOrder(other);
-    if (isOrdered ? !sortAlike(one, other) : this == COPY && keepsOrder(one)) {
+    if (isOrdered ? !sortAlike(one, other) : mode == Mode.COPY && keepsOrder(one)) {
       return false;
     }
     Iterator<?> next = others.iterator();
@@ -119,12 +163,13 @@ public enum StructuralEquality {
   }
 
   private boolean keepsOrder(Object value) {
-    if (this == ANY_ORDER
+    if (mode == Mode.ANY_ORDER
         && (ContainerType.isSet(value) || ContainerType.isMap(value.getClass()))) {
       return false;
     }
     // Only for a copy, because the codec itself returns each Set.of as such a view.
-    if (this == COPY && ContainerType.viewedBy(value).hasCharacteristics(Spliterator.ORDERED)) {
+    if (mode == Mode.COPY
+        && ContainerType.viewedBy(value).hasCharacteristics(Spliterator.ORDERED)) {
       return true;
     }
     ContainerType container = ContainerTypes.of(value);
@@ -155,11 +200,10 @@ public enum StructuralEquality {
   private boolean matchInAnyOrder(List<?> elements, List<?> others, boolean isMap) {
     Map<Long, List<Object>> left = new HashMap<>();
     for (Object each : others) {
-      left.computeIfAbsent(StructuralHash.ofElement(each, isMap), it -> new ArrayList<>(1))
-          .add(each);
+      left.computeIfAbsent(hashes.ofElement(each, isMap), it -> new ArrayList<>(1)).add(each);
     }
     for (Object each : elements) {
-      List<Object> similar = left.getOrDefault(StructuralHash.ofElement(each, isMap), List.of());
+      List<Object> similar = left.getOrDefault(hashes.ofElement(each, isMap), List.of());
       int at = similar.size() - 1;
       while (at >= 0
           && ((each == elements.get(0) && similar.get(at) == others.get(0))

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.schema;
 
+import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.lang.reflect.Field;
 import java.net.URI;
 import java.util.Collection;
@@ -26,25 +27,35 @@ final class StructuralHash {
         protected Boolean computeValue(Class<?> type) {
           return TypeIntrospection.isOfLibrary(type)
               || EnumConstants.isEnum(type)
+              || (OpaqueClasses.hasEquals(type) && OpaqueClasses.problemOf(type) != null)
               || Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass)
                   .anyMatch(it -> it.getName().contains(".protobuf"))
               || !TypeIntrospection.fieldsOf(type).stream().allMatch(Field::trySetAccessible);
         }
       };
 
-  private StructuralHash() {}
+  private final ValueConverters converters;
+
+  StructuralHash(ValueConverters converters) {
+    this.converters = converters;
+  }
 
   /** Whether values of the class are compared with equals, and not by their fields. */
   static boolean isOpaque(Class<?> type) {
     return OPAQUE.get(type);
   }
 
-  static long of(Object value) {
+  long of(Object value) {
     if (value == null) {
       return SALT;
     }
     if (value instanceof Long || value instanceof Integer) {
       return mix(value.getClass().hashCode(), ((Number) value).longValue());
+    }
+    if (converters.hides(value)) {
+      return OpaqueClasses.hasEquals(value.getClass())
+          ? value.hashCode()
+          : of(converters.contentsOf(value));
     }
     Class<?> type = TypeIntrospection.classOf(value);
     long hash = type.hashCode();
@@ -65,13 +76,13 @@ final class StructuralHash {
     return hash;
   }
 
-  static long ofElement(Object element, boolean isMap) {
+  long ofElement(Object element, boolean isMap) {
     return isMap && element instanceof Map.Entry<?, ?> entry
         ? mix(of(entry.getKey()), of(entry.getValue()))
         : of(element);
   }
 
-  private static long ofContainer(Object container, Collection<?> elements) {
+  private long ofContainer(Object container, Collection<?> elements) {
     boolean isMap = ContainerType.isMap(container.getClass());
     boolean isUnordered = isMap || ContainerType.isSet(container) || container instanceof PBag;
     long hash = isMap ? 1 : isUnordered ? 2 : 3;

@@ -159,6 +159,19 @@ public final class TypeIntrospection {
         : of(type);
   }
 
+  /**
+   * Gives a converter's stored class the type arguments of the converted type, if their numbers
+   * match. Maps are excluded, because a {@code Multimap<K, V>} does not become a {@code Map<K, V>}.
+   */
+  public static JavaType withArgumentsOf(JavaType converted, Class<?> stored) {
+    JavaType[] arguments = converted.getBindings().getTypeParameters().toArray(JavaType[]::new);
+    return arguments.length > 0
+            && arguments.length == stored.getTypeParameters().length
+            && !ContainerType.isMap(stored)
+        ? FACTORY.constructParametricType(stored, arguments)
+        : of(stored);
+  }
+
   /** The types of a map's keys and values, or the type of another container's elements. */
   public static List<JavaType> partsOf(JavaType container) {
     Class<?> raw = container.getRawClass();

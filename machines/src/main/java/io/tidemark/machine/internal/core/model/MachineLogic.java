@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.model;
 
+import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -64,6 +65,11 @@ public interface MachineLogic<S> {
   MachineSettings settings();
 
   S empty();
+
+  /** Returns the converters for classes whose fields must not be examined. */
+  default ValueConverters converters() {
+    return ValueConverters.NONE;
+  }
 
   /** The condition of each list, by its name (E12). */
   default Map<String, Predicate<? super S>> lists() {

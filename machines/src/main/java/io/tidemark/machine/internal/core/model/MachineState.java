@@ -1,6 +1,7 @@
 package io.tidemark.machine.internal.core.model;
 
 import io.tidemark.machine.internal.reflect.StateFingerprint;
+import io.tidemark.machine.internal.reflect.ValueConverters;
 
 /**
  * A machine after one of its records. Immutable.
@@ -13,6 +14,7 @@ import io.tidemark.machine.internal.reflect.StateFingerprint;
  *     last snapshot that this replica has read; or 0
  * @param eventBytes the size of the records since its last snapshot
  * @param snapshotBytes the size of that snapshot
+ * @param converters the classes that the fingerprint must skip
  */
 public record MachineState<S>(
     String id,
@@ -22,13 +24,23 @@ public record MachineState<S>(
     int fingerprint,
     int otherVersion,
     long eventBytes,
-    long snapshotBytes) {
+    long snapshotBytes,
+    ValueConverters converters) {
   /** About what a record takes besides its value. */
   private static final int RECORD_BYTES = 64;
 
-  public static <S> MachineState<S> of(String id, long offset, long number, S state) {
+  public static <S> MachineState<S> of(
+      String id, long offset, long number, S state, ValueConverters converters) {
     return new MachineState<>(
-        id, offset, number, state, StateFingerprint.of(state, number), 0, 0, 0);
+        id,
+        offset,
+        number,
+        state,
+        StateFingerprint.of(state, number, converters),
+        0,
+        0,
+        0,
+        converters);
   }
 
   public MachineState<S> afterEvent(long at, Payload event, S next) {
@@ -38,10 +50,11 @@ public record MachineState<S>(
         at,
         number + 1,
         next,
-        StateFingerprint.of(next, number + 1),
+        StateFingerprint.of(next, number + 1, converters),
         otherVersion,
         bytes,
-        snapshotBytes);
+        snapshotBytes,
+        converters);
   }
 
   /** The size of the records that a load reads. */
@@ -52,7 +65,7 @@ public record MachineState<S>(
   /** Returns false if a handler has changed the state in place. */
   public boolean isIntact() {
     try {
-      return state == null || StateFingerprint.of(state, number) == fingerprint;
+      return state == null || StateFingerprint.of(state, number, converters) == fingerprint;
     } catch (Throwable e) {
       // It had a fingerprint before. So a handler has broken it, or changes it in another
       // partition.
@@ -62,12 +75,12 @@ public record MachineState<S>(
 
   public MachineState<S> with(long at, long events, S other) {
     return new MachineState<>(
-        id, at, events, other, fingerprint, otherVersion, eventBytes, snapshotBytes);
+        id, at, events, other, fingerprint, otherVersion, eventBytes, snapshotBytes, converters);
   }
 
   public MachineState<S> withSizes(long ofEvents, long ofSnapshot) {
     return new MachineState<>(
-        id, offset, number, state, fingerprint, otherVersion, ofEvents, ofSnapshot);
+        id, offset, number, state, fingerprint, otherVersion, ofEvents, ofSnapshot, converters);
   }
 
   public MachineState<S> withOtherVersion(int version) {
@@ -79,6 +92,7 @@ public record MachineState<S>(
         fingerprint,
         Math.max(otherVersion, version),
         eventBytes,
-        snapshotBytes);
+        snapshotBytes,
+        converters);
   }
 }

@@ -115,7 +115,9 @@ public final class EmptyStateHistory<S> {
     return then == null || then.getValue().isOwn()
         ? of(id)
         : MachineFailure.guarded(
-            () -> MachineState.of(id, -1, 0, logic.restore(then.getValue().payload())));
+            () ->
+                MachineState.of(
+                    id, -1, 0, logic.restore(then.getValue().payload()), logic.converters()));
   }
 
   /** Whether the machine's last record is from a release with a declared former empty state. */

@@ -218,7 +218,8 @@ final class MachineInstance<S> {
                           tip.id(),
                           offset,
                           all.begin().number(),
-                          logic.restore(snapshot.payload())))
+                          logic.restore(snapshot.payload()),
+                          logic.converters()))
               .withSizes(0, snapshot.bytes()));
       all.events().forEach(it -> applyEvent(it.payload(), it.check(), it.offset()));
     } catch (MachineFailure e) {

@@ -358,7 +358,8 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   @Override
   public void failed(String id, ErrorCode error) {
     MachineInstance<S> machine =
-        new MachineInstance<>(logic, empty, MachineState.of(id, headOf(id).offset(), 0, null));
+        new MachineInstance<>(
+            logic, empty, MachineState.of(id, headOf(id).offset(), 0, null, logic.converters()));
     machine.fail("its records cannot be read from the log: " + error);
     add(machine);
     unreadable.put(id, host.now() + UNREADABLE_NANOS);

@@ -123,7 +123,7 @@ public final class MachineWriter<S> {
    */
   public void snapshotIfDue(MachineState<S> tip, long room) {
     if (tip.eventBytes() >= Math.max(logic.settings().snapshotBytes(), tip.snapshotBytes())
-        && (tip.number() > 1 || StateFingerprint.isPartial(tip.state()))) {
+        && (tip.number() > 1 || StateFingerprint.isPartial(tip.state(), logic.converters()))) {
       snapshot(tip, room, () -> {});
     }
   }

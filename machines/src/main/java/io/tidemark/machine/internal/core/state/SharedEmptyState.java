@@ -17,12 +17,13 @@ final class SharedEmptyState<S> {
   SharedEmptyState(MachineLogic<S> logic) {
     this.logic = logic;
     this.state = logic.empty();
-    this.fingerprint = StateFingerprint.of(state, 0);
+    this.fingerprint = StateFingerprint.of(state, 0, logic.converters());
     this.bytes = logic.snapshot(state);
   }
 
   MachineState<S> of(String id) {
-    MachineState<S> empty = new MachineState<>(id, -1, 0, state, fingerprint, 0, 0, 0);
+    MachineState<S> empty =
+        new MachineState<>(id, -1, 0, state, fingerprint, 0, 0, 0, logic.converters());
     if (empty.isIntact()) {
       return empty;
     }

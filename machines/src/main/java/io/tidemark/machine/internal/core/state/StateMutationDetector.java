@@ -55,7 +55,7 @@ final class StateMutationDetector<S> {
     try {
       return MachineFailure.guarded(
           () -> {
-            if (!StateFingerprint.isPartial(tip.state())) {
+            if (!StateFingerprint.isPartial(tip.state(), logic.converters())) {
               return false;
             }
             Payload before = logic.snapshot(tip.state());

@@ -30,6 +30,7 @@ import io.tidemark.machine.internal.core.model.MachineSettings;
 import io.tidemark.machine.internal.core.model.MachineState;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.reflect.StateFingerprint;
+import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -256,9 +257,9 @@ class MachineInstanceTest {
 
     for (String id : List.of("a", "b", "a", "a")) {
       writer.appendEvent(
-          MachineState.of(id, -1, 0, ""),
+          MachineState.of(id, -1, 0, "", ValueConverters.NONE),
           new Payload("", LengthPrefixedList.NONE),
-          MachineState.of(id, next, 1, "x"));
+          MachineState.of(id, next, 1, "x", ValueConverters.NONE));
     }
 
     assertEquals(List.of(0L, 2L), replaced);

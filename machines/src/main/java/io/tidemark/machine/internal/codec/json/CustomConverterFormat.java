@@ -1,0 +1,84 @@
+package io.tidemark.machine.internal.codec.json;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.JavaType;
+import io.tidemark.machine.internal.codec.schema.CodecException;
+import io.tidemark.machine.internal.codec.schema.JsonFormat;
+import io.tidemark.machine.internal.codec.schema.OpaqueClasses;
+import io.tidemark.machine.internal.codec.schema.StructuralEquality;
+import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import io.tidemark.machine.internal.reflect.ValueConverters;
+import java.io.IOException;
+import java.util.function.Function;
+
+/**
+ * Stores a value in the form that the application's converter gives it. A converter can lose
+ * information, so each value is converted back and compared with the original before it is written.
+ *
+ * @param declared the converter's class or one of its subclasses
+ */
+record CustomConverterFormat(
+    Class<?> declared,
+    ValueConverters.Converter converter,
+    JsonFormat stored,
+    StructuralEquality equality)
+    implements JsonFormat {
+  static JsonFormat of(
+      JavaType type, ValueConverters converters, Function<JavaType, JsonFormat> formats) {
+    ValueConverters.Converter converter = converters.find(type.getRawClass());
+    JavaType stored =
+        TypeIntrospection.withArgumentsOf(
+            type.findSuperType(converter.type()), converter.storedType());
+    return new CustomConverterFormat(
+        type.getRawClass(),
+        converter,
+        formats.apply(stored),
+        StructuralEquality.CONTENT.using(converters));
+  }
+
+  @Override
+  public String sample(Sampler samples) {
+    return stored.sample(samples);
+  }
+
+  @Override
+  public void write(Object value, JsonGenerator out) throws IOException {
+    Object form = convert(converter.toStored(), value, Object.class);
+    Object copy = convert(converter.fromStored(), form, declared);
+    if (!(OpaqueClasses.hasEquals(value.getClass())
+        ? value.equals(copy)
+        : equality.match(value, copy))) {
+      throw new CodecException(
+          "the converter for %s turns %.200s into %.200s, which is not equal to it; let the converter keep everything that equals compares",
+          converter.type().getName(), value, copy);
+    }
+    stored.write(form, out);
+  }
+
+  @Override
+  public Object read(JsonParser in) throws IOException {
+    return convert(converter.fromStored(), stored.read(in), declared);
+  }
+
+  private Object convert(Function<Object, Object> function, Object value, Class<?> expected) {
+    Object result;
+    try {
+      result = function.apply(value);
+    } catch (Exception | StackOverflowError e) {
+      // Scala and Kotlin throw checked exceptions, and a client can nest input for a recursive
+      // parser.
+      throw new CodecException(
+          "the converter for %s failed with %.300s; correct the value or the converter",
+          converter.type().getName(), e);
+    }
+    if (!expected.isInstance(result)) {
+      throw new CodecException(
+          "the converter for %s returned %s; it must return an instance of %s",
+          converter.type().getName(),
+          result == null ? null : result.getClass(),
+          expected.getName());
+    }
+    return result;
+  }
+}

@@ -1,0 +1,101 @@
+package io.tidemark.machine.internal.codec.schema;
+
+import io.tidemark.machine.internal.reflect.DataFields;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Recognizes classes whose fields are not a reliable description of their contents.
+ *
+ * <p>A Guava multimap, for example, keeps its entries in transient fields. Copying the other fields
+ * would lose the entries, and comparing the same fields afterwards would not notice the loss. Such
+ * classes are stored only through a converter, and are compared with their own {@code equals}.
+ */
+public final class OpaqueClasses {
+  /** Even where their fields could be copied, the library's next release may rename them. */
+  private static final Pattern LIBRARIES =
+      Pattern.compile(
+          "(com.google.(common|gson|protobuf)|com.fasterxml|io.vavr|org.joda|org.eclipse.collections|kotlinx)[.].*");
+
+  private static final Set<String> SERIALIZATION_METHODS =
+      Set.of("writeObject", "writeExternal", "writeReplace", "readResolve");
+
+  private record Traits(boolean hasEquals, boolean hasTransientFields) {}
+
+  private static final ClassValue<Traits> TRAITS =
+      new ClassValue<>() {
+        @Override
+        protected Traits computeValue(Class<?> type) {
+          return new Traits(
+              hierarchyOf(type)
+                  .flatMap(it -> Stream.of(it.getDeclaredMethods()))
+                  .anyMatch(OpaqueClasses::isEquals),
+              hierarchyOf(type)
+                  .flatMap(OpaqueClasses::instanceFieldsOf)
+                  .anyMatch(
+                      it -> Modifier.isTransient(it.getModifiers()) && !DataFields.isLazy(it)));
+        }
+      };
+
+  private OpaqueClasses() {}
+
+  /** Returns whether the class overrides {@code Object.equals}. */
+  public static boolean hasEquals(Class<?> type) {
+    return TRAITS.get(type).hasEquals();
+  }
+
+  /** Only the class's {@code equals} can tell whether such fields are caches or contents. */
+  public static boolean hasTransientFields(Class<?> type) {
+    return TRAITS.get(type).hasTransientFields();
+  }
+
+  /**
+   * Explains why the class cannot be stored by its fields, or returns null if nothing shows that.
+   */
+  public static String problemOf(Class<?> type) {
+    if (type.isRecord()) {
+      return null;
+    }
+    if (Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type)) {
+      return "is a collection that cannot be created again; use a standard collection, or a field of type List, Set or Map";
+    }
+    if (TypeIntrospection.isOfLibrary(type)
+        || hierarchyOf(type).anyMatch(OpaqueClasses::hidesData)) {
+      return "keeps its data in a private form; use a plain value such as a string or a record";
+    }
+    if (hasTransientFields(type)
+        && !TypeIntrospection.isAbstract(type)
+        && (!hasEquals(type) || TypeIntrospection.fieldsOf(type).isEmpty())) {
+      return "has transient fields whose contents could be lost; keep its data in ordinary fields and implement equals";
+    }
+    return null;
+  }
+
+  private static boolean hidesData(Class<?> type) {
+    return LIBRARIES.matcher(type.getName()).matches()
+        || (type.getName().startsWith("java.") && instanceFieldsOf(type).findAny().isPresent())
+        || Stream.of(type.getDeclaredMethods())
+            .anyMatch(it -> SERIALIZATION_METHODS.contains(it.getName()));
+  }
+
+  private static boolean isEquals(Method method) {
+    return method.getName().equals("equals")
+        && List.of(method.getParameterTypes()).equals(List.of(Object.class));
+  }
+
+  private static Stream<Class<?>> hierarchyOf(Class<?> type) {
+    return Stream.<Class<?>>iterate(
+        type, it -> it != null && it != Object.class, Class::getSuperclass);
+  }
+
+  private static Stream<Field> instanceFieldsOf(Class<?> type) {
+    return Stream.of(type.getDeclaredFields()).filter(it -> !Modifier.isStatic(it.getModifiers()));
+  }
+}

@@ -1,0 +1,87 @@
+package io.tidemark.machine.internal.codec.schema;
+
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/**
+ * Finds the instances that a class keeps in static fields, such as a Kotlin {@code object} or a
+ * Java singleton. Applications compare these by identity, so calling the constructor again would
+ * produce a value that matches none of them.
+ */
+final class SharedInstances {
+  private SharedInstances() {}
+
+  /** Returns the only instance of a singleton class, or null for any other class. */
+  static Object singletonOf(Class<?> type) {
+    for (Field field : type.getFields()) {
+      if (field.getName().equals("MODULE$") && field.trySetAccessible()) {
+        return TypeIntrospection.get(field, null);
+      }
+    }
+    if (type.isRecord()
+        || constructorsOf(type).anyMatch(it -> it.getParameterCount() > 0)
+        || !TypeIntrospection.fieldsOf(type).stream().allMatch(SharedInstances::isFinal)) {
+      return null;
+    }
+    // A class with fields and an accessible constructor can have instances with other contents.
+    List<Field> holders = controlsInstances(type) ? holdersOf(type) : List.of();
+    if (!holders.stream().allMatch(SharedInstances::isFinal)) {
+      return null;
+    }
+    List<Object> instances =
+        holders.stream().map(it -> TypeIntrospection.get(it, null)).distinct().toList();
+    return instances.size() == 1 && type.isInstance(instances.get(0)) ? instances.get(0) : null;
+  }
+
+  /** Returns whether the class has constants that no copy would be equal to. */
+  static boolean reliesOnIdentity(Class<?> type) {
+    return !OpaqueClasses.hasEquals(type) && controlsInstances(type) && !holdersOf(type).isEmpty();
+  }
+
+  private static boolean controlsInstances(Class<?> type) {
+    return hasPrivateConstructors(type) || TypeIntrospection.fieldsOf(type).isEmpty();
+  }
+
+  private static List<Field> holdersOf(Class<?> type) {
+    List<Class<?>> owners = new ArrayList<>(List.of(type.getInterfaces()));
+    owners.add(type);
+    owners.add(type.getSuperclass());
+    if (hasPrivateConstructors(type)) {
+      // This covers Kotlin's companion objects, and Java's idiom with a nested holder class.
+      owners.add(type.getEnclosingClass());
+      owners.addAll(List.of(type.getDeclaredClasses()));
+    }
+    return owners.stream()
+        .filter(Objects::nonNull)
+        .flatMap(it -> Stream.of(it.getDeclaredFields()))
+        .filter(it -> holdsInstance(it, type))
+        .toList();
+  }
+
+  private static boolean holdsInstance(Field field, Class<?> type) {
+    return Modifier.isStatic(field.getModifiers())
+        && field.getType().isAssignableFrom(type)
+        && field.trySetAccessible()
+        && (field.getType() == type
+            || (isFinal(field) && type.isInstance(TypeIntrospection.get(field, null))));
+  }
+
+  private static boolean hasPrivateConstructors(Class<?> type) {
+    return constructorsOf(type).allMatch(it -> Modifier.isPrivate(it.getModifiers()));
+  }
+
+  /** Omits the accessible duplicates that Kotlin generates for private constructors. */
+  static Stream<Constructor<?>> constructorsOf(Class<?> type) {
+    return Stream.of(type.getDeclaredConstructors())
+        .filter(it -> !it.isSynthetic() || Modifier.isPrivate(it.getModifiers()));
+  }
+
+  private static boolean isFinal(Field field) {
+    return Modifier.isFinal(field.getModifiers());
+  }
+}

@@ -1,0 +1,85 @@
+package io.tidemark.machine.internal.reflect;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The converters that an application has registered for one state machine type. Immutable.
+ *
+ * <p>The fields of a converted class may be caches, or may omit its contents. Code that compares or
+ * hashes values therefore consults this class before it reads an object's fields.
+ */
+public final class ValueConverters {
+  public static final ValueConverters NONE = new ValueConverters(List.of());
+
+  /** A converter without its type parameters. */
+  public record Converter(
+      Class<?> type,
+      Class<?> storedType,
+      Function<Object, Object> toStored,
+      Function<Object, Object> fromStored) {}
+
+  /** A subclass comes before its supertypes. */
+  private final Converter[] all;
+
+  private ValueConverters(List<Converter> all) {
+    this.all = all.toArray(Converter[]::new);
+  }
+
+  /** Throws if the class already has a converter, or if converters would form a chain. */
+  public ValueConverters plus(Converter added) {
+    List<Converter> next = new ArrayList<>(List.of(all));
+    Converter inherited = find(added.type());
+    if (inherited != null && inherited.type() == added.type()) {
+      throw new IllegalArgumentException(added.type().getName() + " has two converters; keep one");
+    }
+    next.add(inherited == null ? next.size() : next.indexOf(inherited), added);
+    ValueConverters result = new ValueConverters(next);
+    for (Converter each : next) {
+      if (result.find(each.storedType()) != null) {
+        throw new IllegalArgumentException(
+            "%s is converted to %s, which has a converter itself; convert it directly to the class that is stored"
+                .formatted(each.type().getName(), each.storedType().getName()));
+      }
+    }
+    return result;
+  }
+
+  /** Returns the most specific converter for a class, or null. */
+  public Converter find(Class<?> type) {
+    for (Converter each : all) {
+      if (each.type().isAssignableFrom(type)) {
+        return each;
+      }
+    }
+    return null;
+  }
+
+  /** Returns the converted class with this full name, or null. */
+  public Class<?> classNamed(String name) {
+    return Stream.of(all)
+        .map(Converter::type)
+        .filter(it -> it.getName().equals(name))
+        .findFirst()
+        .orElse(null);
+  }
+
+  /**
+   * Returns whether only a converter knows the value's contents. Lists, sets and maps are always
+   * examined through their interfaces, because a field of such an interface bypasses the converter.
+   */
+  public boolean hides(Object value) {
+    return value != null
+        && find(value.getClass()) != null
+        && !(value instanceof List || value instanceof Set || value instanceof Map);
+  }
+
+  /** Returns the stored form of a value that a converter {@link #hides}, or else the value. */
+  public Object contentsOf(Object value) {
+    return hides(value) ? find(value.getClass()).toStored().apply(value) : value;
+  }
+}

@@ -1,0 +1,26 @@
+package io.tidemark.scaladsl
+
+import io.tidemark.machine
+import scala.reflect.ClassTag
+
+/**
+ * Stores a class that Tidemark cannot serialize itself as a value of another class. See
+ * `io.tidemark.machine.ValueConverter` for the full contract.
+ *
+ * {{{
+ * machineType.withConverter(ValueConverter[Regex, String](_.regex, _.r))
+ * }}}
+ */
+final class ValueConverter private (val asJava: machine.ValueConverter[Any, Any])
+
+object ValueConverter {
+
+  /** Creates a converter that stores `T` and its subclasses as `S`. Both functions must be deterministic. */
+  def apply[T, S](toStored: T => S, fromStored: S => T)(implicit used: ClassTag[T], stored: ClassTag[S]): ValueConverter =
+    new ValueConverter(
+      machine.ValueConverter.of[Any, Any](
+        used.runtimeClass.asInstanceOf[Class[Any]],
+        stored.runtimeClass.asInstanceOf[Class[Any]],
+        (value: Any) => toStored(value.asInstanceOf[T]),
+        (form: Any) => fromStored(form.asInstanceOf[S])))
+}

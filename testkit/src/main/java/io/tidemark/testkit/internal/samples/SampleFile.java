@@ -1,0 +1,132 @@
+package io.tidemark.testkit.internal.samples;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.ResultCommand;
+import io.tidemark.testkit.internal.samples.SampleRecorder.Sample;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Verifies and extends the file in which an application keeps the samples of all its releases.
+ *
+ * <p>Existing lines are never changed. A type's new samples are appended only if they contain a new
+ * version or class, so timestamps and random IDs do not modify the file in every run.
+ */
+public final class SampleFile {
+  /**
+   * A line with tab-separated columns.
+   *
+   * @param contents describes a binary sample, which is written as Base64; empty for JSON
+   */
+  private record Line(String machineType, int version, Sample sample, String contents) {
+    static Line parse(String text) {
+      String[] columns = (text + "\t".repeat(5)).split("\t", -1);
+      byte[] bytes =
+          columns[5].isEmpty()
+              ? columns[4].getBytes(UTF_8)
+              : Base64.getDecoder().decode(columns[4]);
+      Sample sample = new Sample(columns[2], new Payload(columns[3], ByteBuffer.wrap(bytes)));
+      return new Line(columns[0], Integer.parseInt(columns[1]), sample, columns[5]);
+    }
+
+    String key() {
+      return machineType + ' ' + version + ' ' + sample.key();
+    }
+
+    String text() {
+      ByteBuffer bytes = sample.payload().bytes().duplicate();
+      CharSequence body =
+          UTF_8.decode(contents.isEmpty() ? bytes : Base64.getEncoder().encode(bytes));
+      return String.join(
+              "\t",
+              machineType,
+              Integer.toString(version),
+              sample.kind(),
+              sample.payload().type(),
+              body,
+              contents)
+          .stripTrailing();
+    }
+  }
+
+  private SampleFile() {}
+
+  /**
+   * Checks the file with the readers, which are keyed by their type's name, and adds new samples.
+   */
+  public static void check(Path file, Map<String, SampleReader<?>> readers) {
+    try {
+      List<String> stored = Files.exists(file) ? Files.readAllLines(file) : List.of();
+      Set<String> known = verify(file, stored, readers);
+      List<String> all = new ArrayList<>(stored);
+      readers.forEach(
+          (name, reader) -> {
+            List<Line> recorded = recordedLines(name, reader);
+            if (!recorded.stream().map(Line::key).allMatch(known::contains)) {
+              recorded.forEach(it -> all.add(it.text()));
+            }
+          });
+      if (all.size() > stored.size()) {
+        Files.createDirectories(file.toAbsolutePath().getParent());
+        Files.writeString(file, String.join("\n", all) + '\n');
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static List<Line> recordedLines(String name, SampleReader<?> reader) {
+    List<Line> lines = new ArrayList<>();
+    for (Sample sample : reader.recorder.samples()) {
+      String contents = reader.read(sample);
+      boolean isBinary = sample.usesAkkaSerializer() || ResultCommand.isOne(sample.payload());
+      lines.add(new Line(name, reader.version(), sample, isBinary ? contents : ""));
+    }
+    return lines;
+  }
+
+  /** Returns the keys of the lines. */
+  private static Set<String> verify(
+      Path file, List<String> lines, Map<String, SampleReader<?>> readers) {
+    Set<String> known = new HashSet<>();
+    for (int i = 0; i < lines.size(); i++) {
+      try {
+        if (!lines.get(i).isBlank()) {
+          Line line = Line.parse(lines.get(i));
+          verify(line, readers.get(line.machineType()));
+          known.add(line.key());
+        }
+      } catch (RuntimeException e) {
+        throw new AssertionError(
+            "The current code does not read line %s of %s as it was written: %s%n%s"
+                .formatted(i + 1, file, e.getMessage(), lines.get(i)),
+            e);
+      }
+    }
+    return known;
+  }
+
+  private static void verify(Line line, SampleReader<?> reader) {
+    if (reader == null) {
+      throw new IllegalArgumentException(
+          "the kit has no type '%s'; add it to MachineTestKit.of, or delete its lines"
+              .formatted(line.machineType()));
+    }
+    String contents = reader.read(line.sample());
+    // Unlike the JSON codec, another serializer may silently ignore what it does not understand.
+    if (line.version() == reader.version() && line.sample().usesAkkaSerializer()) {
+      reader.requireSame("its serializer reads", contents, line.contents());
+    }
+  }
+}

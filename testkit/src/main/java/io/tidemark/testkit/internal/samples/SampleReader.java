@@ -1,0 +1,97 @@
+package io.tidemark.testkit.internal.samples;
+
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.codec.schema.StructuralEquality;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.testkit.internal.samples.SampleRecorder.Sample;
+import java.util.function.Function;
+
+/**
+ * Reads the samples of one type in order with the current code, and throws if a sample is
+ * unreadable or has changed its meaning. It runs no command handlers, because those may change
+ * freely between releases.
+ *
+ * @param <S> the type of the state
+ */
+public final class SampleReader<S> {
+  final SampleRecorder<S> recorder;
+  private final MachineTypeLogic<S> logic;
+  private final Function<Payload, Object> externalCalls;
+  private final Function<Object, String> dump;
+  private S state;
+
+  /** The last command or query, which declares the type of its reply. */
+  private Payload request = Payload.NONE;
+
+  /**
+   * @param externalCalls deserializes an external call, whose class may only be known from its stub
+   * @param dump describes the contents of a value
+   */
+  public SampleReader(
+      SampleRecorder<S> recorder,
+      Function<Payload, Object> externalCalls,
+      Function<Object, String> dump) {
+    this.recorder = recorder;
+    this.logic = recorder.logic;
+    this.externalCalls = externalCalls;
+    this.dump = dump;
+    this.state = logic.empty();
+  }
+
+  int version() {
+    return logic.settings().version();
+  }
+
+  /** Checks the next sample, and describes its value in one line. */
+  String read(Sample sample) {
+    return textOf(valueOf(sample.kind(), sample.payload()));
+  }
+
+  private Object valueOf(String kind, Payload sample) {
+    return switch (kind) {
+      case "empty" -> {
+        if (!logic.wasEmpty(sample)) {
+          throw new IllegalArgumentException(
+              "the empty state has changed; declare SchemaChange.changeEmptyState");
+        }
+        yield logic.restore(sample);
+      }
+      case "given" -> {
+        state = logic.restore(sample);
+        yield state;
+      }
+      case "command", "query" -> {
+        request = sample;
+        yield logic.decodeCall(sample);
+      }
+      case "event" -> {
+        state = logic.apply(state, sample);
+        yield logic.decodeEvent(sample);
+      }
+      case "timer", "result" -> logic.decodeCall(sample);
+      case "call" -> externalCalls.apply(sample);
+      case "reply" -> replyOf(sample);
+      case "state" -> requireSame("the events give", state, logic.restore(sample));
+      case "answer" ->
+          requireSame("the query gives", replyOf(logic.query(state, request)), replyOf(sample));
+      default -> throw new IllegalArgumentException("'" + kind + "' is not a kind of sample");
+    };
+  }
+
+  private Object replyOf(Payload reply) {
+    return logic.decodeReply(logic.decodeCall(request), reply);
+  }
+
+  Object requireSame(String source, Object now, Object stored) {
+    if (!StructuralEquality.CONTENT.using(logic.converters()).match(now, stored)) {
+      throw new IllegalArgumentException(
+          "%s %s instead of %s; if you intend that, delete the line"
+              .formatted(source, textOf(now), textOf(stored)));
+    }
+    return stored;
+  }
+
+  private String textOf(Object value) {
+    return dump.apply(value).replaceAll("[\\s\\p{Cs}]", " ").strip();
+  }
+}

@@ -1,0 +1,96 @@
+package io.tidemark.testkit.internal.samples;
+
+import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.codec.schema.ScalarFormat;
+import io.tidemark.machine.internal.core.model.MachineLogic.Decision;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.ResultCommand;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Collects the serialized values that the handlers of one type receive and produce during a test.
+ *
+ * <p>Each recorded step begins with the state that its handler saw. Steps can therefore be checked
+ * independently, even though state machines interleave and a handler may run more than once.
+ *
+ * @param <S> the type of the state
+ */
+public final class SampleRecorder<S> {
+  /** Beyond this number, a step is only kept if it contains a class that no earlier step has. */
+  private static final int MAX_STEPS = 500;
+
+  record Sample(String kind, Payload payload) {
+    String key() {
+      return kind + ' ' + classNames();
+    }
+
+    /** A result contains two values: the request and its outcome. */
+    String classNames() {
+      return ResultCommand.isOne(payload)
+          ? payload.type() + ' ' + ResultCommand.of(payload).reply().type()
+          : payload.type();
+    }
+
+    boolean usesAkkaSerializer() {
+      return classNames().contains("#");
+    }
+  }
+
+  final MachineTypeLogic<S> logic;
+  private final Set<List<Sample>> steps = new LinkedHashSet<>();
+  private final Set<String> keys = new HashSet<>();
+
+  public SampleRecorder(MachineTypeLogic<S> logic) {
+    this.logic = logic;
+    add(List.of(sample("empty", logic.snapshot(logic.empty()))));
+  }
+
+  /** Records a command, result or failure. A message is recorded as its receiver's command. */
+  public void addCommand(S before, Payload command, Decision<S> decision, Payload reply, S after) {
+    boolean isResult = ResultCommand.isOne(command);
+    List<Sample> step = new ArrayList<>();
+    step.add(sample("given", logic.snapshot(before)));
+    step.add(sample(isResult ? "result" : "command", command));
+    decision.events().forEach(it -> step.add(sample("event", it)));
+    decision.timers().stream()
+        .filter(it -> it.command() != null)
+        .forEach(it -> step.add(sample("timer", it.command())));
+    decision.calls().stream()
+        .filter(it -> it.request() != null)
+        .forEach(it -> step.add(sample("call", it.request())));
+    if (!isResult) {
+      step.add(sample("reply", reply));
+    }
+    step.add(sample("state", logic.snapshot(after)));
+    add(step);
+  }
+
+  public void addQuery(S state, Payload query, Payload answer) {
+    add(
+        List.of(
+            sample("given", logic.snapshot(state)),
+            sample("query", query),
+            sample("answer", answer)));
+  }
+
+  List<Sample> samples() {
+    return steps.stream().flatMap(List::stream).toList();
+  }
+
+  private void add(List<Sample> step) {
+    if (keys.addAll(step.stream().map(Sample::key).toList()) || steps.size() < MAX_STEPS) {
+      steps.add(step);
+    }
+  }
+
+  /** Copies the bytes, because they may be a view of a buffer that the runtime reuses. */
+  private static Sample sample(String kind, Payload payload) {
+    return new Sample(
+        kind, new Payload(payload.type(), ByteBuffer.wrap(ScalarFormat.bytesOf(payload.bytes()))));
+  }
+}

@@ -1,0 +1,76 @@
+package io.tidemark.testkit;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tidemark.machine.Command;
+import io.tidemark.machine.ExternalCall;
+import io.tidemark.machine.ExternalCalls;
+import io.tidemark.machine.MachineType;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The sample file also protects the values that external calls store. */
+class ExternalCallSamplesTest {
+  record Place() implements Command<String, Boolean> {}
+
+  record Charge(long amount) implements ExternalCall<Receipt> {}
+
+  record Receipt(String id) {}
+
+  record Paid(String id) {}
+
+  record Notify(String address) implements ExternalCall<String> {}
+
+  interface Renamed {
+    record Charge(long amount) implements ExternalCall<Receipt> {}
+
+    record Receipt(String number) {}
+
+    record Paid(String receipt) {}
+
+    record Notify(String email) implements ExternalCall<String> {}
+  }
+
+  @TempDir Path directory;
+
+  @SuppressWarnings("unchecked")
+  private <R> void check(
+      ExternalCall<R> charge, R receipt, Object paid, ExternalCall<String> notify) {
+    var charges = (Class<ExternalCall<R>>) charge.getClass();
+    var notifications = (Class<ExternalCall<String>>) notify.getClass();
+    MachineType<Object, String> order =
+        MachineType.<Object, String>of("order", "")
+            .onCommand(
+                Place.class,
+                (state, place, effects) ->
+                    effects.none().call("card", charge).thenReply(after -> true))
+            .onResult(
+                charges,
+                (state, call, result, effects) -> effects.persist(paid).call("mail", notify))
+            .onEvent(paid.getClass(), (state, event) -> "paid");
+    MachineTestKit.of(order)
+        .withExternalCalls(
+            ExternalCalls.on(charges, call -> completedFuture(receipt))
+                .on(notifications, call -> completedFuture("sent")))
+        .checkSamples(directory.resolve("order.txt"), kit -> kit.ask(order, "a", new Place()));
+  }
+
+  @Test
+  void a_renamed_field_is_found_in_a_call_in_a_result_and_in_the_event_of_a_result() {
+    Charge charge = new Charge(1);
+    Receipt receipt = new Receipt("r");
+    Paid paid = new Paid("r");
+    Notify notify = new Notify("a");
+    check(charge, receipt, paid, notify);
+    check(charge, receipt, paid, notify);
+
+    assertThatThrownBy(() -> check(charge, receipt, paid, new Renamed.Notify("a")))
+        .hasMessageContaining("'address' of Notify");
+    assertThatThrownBy(() -> check(new Renamed.Charge(1), new Renamed.Receipt("r"), paid, notify))
+        .hasMessageContaining("'id' of Receipt");
+    assertThatThrownBy(() -> check(charge, receipt, new Renamed.Paid("r"), notify))
+        .hasMessageContaining("'id' of Paid");
+  }
+}
