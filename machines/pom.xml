@@ -53,5 +53,39 @@
         </dependency>
       </dependencies>
     </profile>
+    <!-- akka -->
+    <profile>
+      <!-- Repeats the tests of values with the oldest supported Jackson, which Akka's serializer brings. -->
+      <id>long</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>oldest-jackson</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <test>ValuesTest,MigrationsTest,JsonFormatRunnerTest,ShortestDecimalTest</test>
+                  <groups>!long</groups>
+                  <reportNameSuffix>oldest-jackson</reportNameSuffix>
+                  <classpathDependencyExcludes>com.fasterxml.jackson.*:*</classpathDependencyExcludes>
+                  <additionalClasspathDependencies>
+                    <dependency>
+                      <groupId>com.typesafe.akka</groupId>
+                      <artifactId>akka-serialization-jackson_${scala.binary}</artifactId>
+                      <version>${akka.version}</version>
+                    </dependency>
+                  </additionalClasspathDependencies>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- /akka -->
   </profiles>
 </project>

@@ -286,9 +286,15 @@ class MigrationsTest {
     assertRefused(() -> MachineType.of("a", 0L).withSchemaChange(three).withVersion(2), "from 3");
   }
 
-  record Bill(@JsonValue List<Sum> sums) {
+  record Bill(List<Sum> sums) {
     @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
     Bill {}
+
+    @JsonValue
+    @Override
+    public List<Sum> sums() {
+      return sums;
+    }
   }
 
   @Test

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.Done;
+import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.tidemark.machine.internal.MachineTypeLogic;
@@ -162,7 +163,16 @@ class ValuesTest {
     }
   }
 
-  record Id(@JsonValue String text) {}
+  record Id(String text) {
+    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+    Id {}
+
+    @JsonValue
+    @Override
+    public String text() {
+      return text;
+    }
+  }
 
   record Hidden(long shown, @JsonIgnore String secret) {}
 

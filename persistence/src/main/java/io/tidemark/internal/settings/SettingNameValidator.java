@@ -2,6 +2,7 @@ package io.tidemark.internal.settings;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigResolveOptions;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -82,10 +83,10 @@ public final class SettingNameValidator {
   public static void check(Config config) {
     // Do not use the thread's class loader, because in some containers it cannot see the
     // libraries. Load the unresolved configuration, because the resolved one includes system
-    // properties.
-    Config reference =
-        ConfigFactory.defaultReferenceUnresolved(SettingNameValidator.class.getClassLoader())
-            .resolve();
+    // properties. Other libraries, such as Play, refer to those, so their settings stay unresolved.
+    Config all =
+        ConfigFactory.defaultReferenceUnresolved(SettingNameValidator.class.getClassLoader());
+    Config reference = all.resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
     if (!reference.hasPath("tidemark.storage")) {
       throw new IllegalArgumentException("Tidemark's reference.conf is missing. " + MERGE_HINT);
     }

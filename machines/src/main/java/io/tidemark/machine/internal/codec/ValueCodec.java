@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.codec;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import akka.Done;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -333,12 +335,12 @@ public final class ValueCodec {
     }
     throw new CodecException(
         "this code has no schema change to version %.10s, which has the fields %.300s; run the release that wrote it",
-        suffix.substring(1), fieldsOf(ScalarFormat.bytesOf(bytes)));
+        suffix.substring(1), fieldsOf(ScalarFormat.bytesOf(checked(bytes))));
   }
 
   private static List<String> fieldsOf(byte[] json) throws IOException {
     List<String> names = new ArrayList<>();
-    try (JsonParser in = JsonFormatRunner.FACTORY.createParser(json)) {
+    try (JsonParser in = JsonFormatRunner.FACTORY.createParser(new String(json, UTF_8))) {
       in.nextToken();
       while (in.nextToken() == JsonToken.FIELD_NAME) {
         names.add(in.currentName());

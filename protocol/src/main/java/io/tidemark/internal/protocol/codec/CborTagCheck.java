@@ -7,12 +7,23 @@ import java.nio.ByteBuffer;
 /**
  * Rejects CBOR input that contains tags (RFC 8949), before Jackson parses it. Tidemark never writes
  * tags, but an attacker could use them to exhaust memory or CPU time: a three-byte reference can
- * expand to a long string, and parsing a huge number takes more than linear time.
+ * expand to a long string, and parsing a huge number takes more than linear time. Deep nesting is
+ * rejected too, because each level costs the parser an object, and old versions of Jackson have no
+ * limit.
  */
 public final class CborTagCheck {
   private static final int BYTES = 2;
   private static final int TEXT = 3;
+  private static final int ARRAY = 4;
+  private static final int MAP = 5;
   private static final int TAG = 6;
+  private static final int SIMPLE = 7;
+
+  /** In the lower five bits, this begins an item of unknown length, or ends it with type SIMPLE. */
+  private static final int INDEFINITE = 31;
+
+  /** No message or record is recursive, and none comes near this depth. */
+  private static final int MAX_DEPTH = 32;
 
   /** From this value of an item's lower five bits on, 1, 2, 4 or 8 bytes of argument follow. */
   private static final int ARGUMENT = 24;
@@ -25,15 +36,21 @@ public final class CborTagCheck {
    * Its parsers keep a sender's field names out of the JVM's table of strings: they may collide.
    */
   public static CBORFactory factory() {
-    return CBORFactory.builder().disable(JsonFactory.Feature.INTERN_FIELD_NAMES).build();
+    return CBORFactory.builder()
+        .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
+        // An old Jackson would keep names of any length in the factory's own table.
+        .configure(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES, JacksonVersion.LIMITS_STRUCTURE)
+        .build();
   }
 
   /**
    * Does not change the buffer's position. The parser finds all other faults.
    *
-   * @throws IllegalArgumentException for a tag, and for a text that is longer than the rest
+   * @throws IllegalArgumentException for a tag, for deep nesting, and for a text that is longer
+   *     than the rest
    */
   public static void check(ByteBuffer cbor) {
+    Nesting nesting = new Nesting();
     for (int at = cbor.position(); at < cbor.limit(); ) {
       int type = (cbor.get(at) & 0xff) >> 5;
       int low = cbor.get(at++) & 0x1f;
@@ -52,6 +69,30 @@ public final class CborTagCheck {
                   .formatted(argument, cbor.limit() - at));
         }
         at += (int) argument;
+      }
+      nesting.next(type, low == INDEFINITE, argument);
+    }
+  }
+
+  /** Counts the items that each open array, map or chunked text still expects. */
+  private static final class Nesting {
+    private final int[] expected = new int[MAX_DEPTH + 1];
+    private int depth;
+
+    void next(int type, boolean isIndefinite, long length) {
+      expected[depth]--;
+      if (isIndefinite && type == SIMPLE) {
+        expected[depth] = 0;
+      } else if (isIndefinite || type == ARRAY || type == MAP) {
+        if (++depth > MAX_DEPTH) {
+          throw new IllegalArgumentException(
+              "CBOR is nested more than " + MAX_DEPTH + " levels deep");
+        }
+        boolean isEndless = isIndefinite || length < 0 || length > Integer.MAX_VALUE / 2;
+        expected[depth] = isEndless ? Integer.MAX_VALUE : (int) length * (type == MAP ? 2 : 1);
+      }
+      while (depth > 0 && expected[depth] == 0) {
+        depth--;
       }
     }
   }

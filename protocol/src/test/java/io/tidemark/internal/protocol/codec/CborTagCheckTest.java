@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.internal.wire.ClientMessageCodec;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +26,22 @@ class CborTagCheckTest {
   @Test
   void bytes_that_only_look_like_tags_are_read() {
     List<Object> values = List.of("é".repeat(9_000), 0xc2c2, -1L << 40, 1.1, true);
+
+    assertEquals(values, ClientMessageCodec.read(List.class, ClientMessageCodec.write(values)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"81", "9f", "a16161", "bf6161", "8280", "829fff", "827f6161ff"})
+  void deep_nesting_is_refused_without_the_help_of_jackson(String level) {
+    CborTagCheck.check(ByteBuffer.wrap(HexFormat.of().parseHex(level.repeat(30))));
+    ByteBuffer deep = ByteBuffer.wrap(HexFormat.of().parseHex(level.repeat(33)));
+
+    assertThrows(IllegalArgumentException.class, () -> CborTagCheck.check(deep));
+  }
+
+  @Test
+  void siblings_do_not_count_as_nesting() {
+    List<Object> values = Collections.nCopies(100, List.of(Map.of("key", List.of()), List.of(1)));
 
     assertEquals(values, ClientMessageCodec.read(List.class, ClientMessageCodec.write(values)));
   }

@@ -14,8 +14,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import com.fasterxml.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
+import io.tidemark.internal.protocol.codec.JacksonVersion;
 import io.tidemark.machine.internal.codec.schema.CodecException;
 import io.tidemark.machine.internal.codec.schema.JsonFormat;
+import io.tidemark.machine.internal.codec.schema.ScalarFormat;
 import io.tidemark.machine.internal.codec.schema.StructuralEquality;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
 import io.tidemark.serialization.internal.JsonMappers;
@@ -118,6 +120,10 @@ record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements Jso
   private void count(byte[] json, int sign, Map<String, Integer> balance) throws IOException {
     try (JsonParser in = JsonFormatRunner.FACTORY.createParser(json)) {
       while (in.nextToken() != null) {
+        if (!JacksonVersion.LIMITS_VALUES
+            && (in.currentToken().isNumeric() || isOfCallers && looksNumeric(in.getText()))) {
+          ScalarFormat.bounded(in.getText());
+        }
         if (isOfCallers && in.currentToken() == JsonToken.VALUE_NUMBER_FLOAT) {
           CallerValueLimits.checkDecimal(in.getDecimalValue());
         }
@@ -127,5 +133,15 @@ record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements Jso
         }
       }
     }
+  }
+
+  /** Jackson also converts strings and map keys to numbers, and parses up to the first mistake. */
+  private static boolean looksNumeric(String text) {
+    String trimmed = text.trim();
+    return !trimmed.isEmpty()
+        && trimmed
+            .chars()
+            .limit(ScalarFormat.MAX_NUMBER_LENGTH)
+            .allMatch(it -> Character.isDigit(it) || it == '.' || it == '-' || it == '+');
   }
 }

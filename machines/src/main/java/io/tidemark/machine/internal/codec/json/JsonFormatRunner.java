@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
+import io.tidemark.internal.protocol.codec.JacksonVersion;
 import io.tidemark.machine.internal.codec.schema.CodecException;
 import io.tidemark.machine.internal.codec.schema.JsonFormat;
 import io.tidemark.machine.internal.codec.schema.StructuralEquality;
@@ -28,17 +29,11 @@ public final class JsonFormatRunner {
    * that table with long or colliding names.
    */
   public static final JsonFactory FACTORY =
-      new JsonFactoryBuilder()
+      withoutLengthLimits()
           .rootValueSeparator((String) null)
-          .disable(JsonFactory.Feature.CHARSET_DETECTION)
           .disable(JsonFactory.Feature.FAIL_ON_SYMBOL_HASH_OVERFLOW)
           .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
           .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
-          .streamReadConstraints(
-              StreamReadConstraints.builder()
-                  .maxStringLength(Integer.MAX_VALUE)
-                  .maxNameLength(Integer.MAX_VALUE)
-                  .build())
           .build();
 
   /**
@@ -56,10 +51,26 @@ public final class JsonFormatRunner {
 
   private JsonFormatRunner() {}
 
+  private static JsonFactoryBuilder withoutLengthLimits() {
+    JsonFactoryBuilder factory = new JsonFactoryBuilder();
+    if (JacksonVersion.LIMITS_VALUES) {
+      var limits = StreamReadConstraints.builder().maxStringLength(Integer.MAX_VALUE);
+      if (JacksonVersion.LIMITS_STRUCTURE) {
+        limits.maxNameLength(Integer.MAX_VALUE);
+      }
+      factory.streamReadConstraints(limits.build());
+    }
+    return factory;
+  }
+
+  private static JsonGenerator newGenerator() throws IOException {
+    JsonGenerator generator = FACTORY.createGenerator(new ByteArrayBuilder());
+    return JacksonVersion.LIMITS_STRUCTURE ? generator : new DepthLimitedGenerator(generator);
+  }
+
   public static byte[] write(JsonFormat format, Object value) throws IOException {
     JsonFormatRunner idle = OF_THREAD.get();
-    JsonGenerator out =
-        idle.generator == null ? FACTORY.createGenerator(new ByteArrayBuilder()) : idle.generator;
+    JsonGenerator out = idle.generator == null ? newGenerator() : idle.generator;
     idle.generator = null;
     boolean isReusable = false;
     try {

@@ -23,6 +23,8 @@ final class ReusableJsonParser {
   private long bytes;
 
   ReusableJsonParser(JsonFactory factory) throws IOException {
+    // Jackson guesses the charset from the first bytes, and chooses UTF-8 for an empty value.
+    source.begin(ByteBuffer.allocate(0));
     in = factory.createParser(source);
   }
 

@@ -5,8 +5,6 @@ import akka.util.ByteString;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.io.NumberOutput;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -49,8 +47,8 @@ public record ScalarFormat(
     BOOLEAN
   }
 
-  /** Jackson refuses to read a longer one, because that takes quadratic time. */
-  private static final int MAX_NUMBER_LENGTH = StreamReadConstraints.DEFAULT_MAX_NUM_LEN;
+  /** Parsing a number takes quadratic time. Newer versions of Jackson have the same limit. */
+  public static final int MAX_NUMBER_LENGTH = 1_000;
 
   private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
@@ -66,10 +64,8 @@ public record ScalarFormat(
               canonical(Long.class, Token.NUMBER, Long::valueOf),
               canonical(BigInteger.class, Token.NUMBER, BigInteger::new),
               canonical(scala.math.BigInt.class, Token.NUMBER, scala.math.BigInt::apply),
-              // Unlike the JDK's digits, Jackson's are the same in each release of Java.
-              floating(
-                  Double.class, it -> NumberOutput.toString((double) it, true), Double::valueOf),
-              floating(Float.class, it -> NumberOutput.toString((float) it, true), Float::valueOf),
+              floating(Double.class, it -> ShortestDecimal.ofDouble((double) it), Double::valueOf),
+              floating(Float.class, it -> ShortestDecimal.ofFloat((float) it), Float::valueOf),
               new ScalarFormat(BigDecimal.class, Token.NUMBER, Object::toString, BigDecimal::new),
               text(
                   scala.math.BigDecimal.class,
@@ -192,7 +188,8 @@ public record ScalarFormat(
         parts.length == 1 ? MathContext.DECIMAL128 : new MathContext(parts[1]));
   }
 
-  private static String bounded(String number) {
+  /** Returns the text of a number, or throws if it is too long to parse. */
+  public static String bounded(String number) {
     if (number.length() > MAX_NUMBER_LENGTH) {
       throw new CodecException(
           "a number has %s digits; allowed: %s", number.length(), MAX_NUMBER_LENGTH);
@@ -269,7 +266,8 @@ public record ScalarFormat(
     if (found == JsonToken.VALUE_STRING && type == String.class) {
       return in.getText();
     }
-    if (found == JsonToken.VALUE_NUMBER_INT) {
+    // An old Jackson would parse a number of any length to find its type.
+    if (found == JsonToken.VALUE_NUMBER_INT && in.getTextLength() <= MAX_NUMBER_LENGTH) {
       if (type == Long.class && in.getNumberType() != JsonParser.NumberType.BIG_INTEGER) {
         return in.getLongValue();
       }

@@ -1,9 +1,14 @@
 package io.tidemark.machine.internal.codec.json;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import io.tidemark.machine.internal.codec.schema.CodecException;
@@ -11,6 +16,7 @@ import io.tidemark.machine.internal.codec.schema.JsonFormat;
 import io.tidemark.machine.internal.codec.schema.SchemaHistory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -71,6 +77,38 @@ class JsonFormatRunnerTest {
     assertEquals(value, copyOf(value));
   }
 
+  record Link(Link next) {}
+
+  record Amount(BigInteger value) {
+    @JsonValue
+    @Override
+    public BigInteger value() {
+      return value;
+    }
+
+    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+    Amount {}
+  }
+
+  @Test
+  void a_value_that_is_too_deep_to_read_is_not_written() {
+    Link chain = null;
+    for (int i = 0; i < 1_001; i++) {
+      chain = new Link(chain);
+    }
+    Link tooDeep = chain;
+
+    assertThatThrownBy(() -> copyOf(tooDeep)).hasMessageContaining("nesting depth");
+  }
+
+  @Test
+  void a_number_that_takes_too_long_to_parse_is_refused() {
+    for (Class<?> type : List.of(Long.class, BigInteger.class, Amount.class)) {
+      assertNotNull(readReused(FORMATS.ofClass(type), "99".getBytes(UTF_8)));
+      assertNull(readReused(FORMATS.ofClass(type), "9".repeat(1_001).getBytes(UTF_8)));
+    }
+  }
+
   /** Some values end near the end of the parser's buffer, which has 8,000 bytes. */
   private static Object valueOf(Random random) {
     String text = "é" + "x".repeat(random.nextInt(4) == 0 ? random.nextInt(7_900, 8_010) : 1);
@@ -102,12 +140,15 @@ class JsonFormatRunnerTest {
   }
 
   private static Object readNew(JsonFormat format, byte[] json) {
+    // The spaces keep Jackson from taking a zero byte for a sign of UTF-16.
+    byte[] padded =
+        ByteBuffer.allocate(4 + json.length).put("    ".getBytes(UTF_8)).put(json).array();
     try (JsonParser in =
         JsonFormatRunner.FACTORY
             .rebuild()
             .enable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
             .build()
-            .createParser(json)) {
+            .createParser(padded)) {
       Object value = in.nextToken() == null ? null : format.read(in);
       return in.nextToken() == null ? value : null;
     } catch (IOException | CodecException e) {

@@ -1,0 +1,52 @@
+package io.tidemark.machine.internal.codec.json;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.util.JsonGeneratorDelegate;
+import io.tidemark.machine.internal.codec.schema.CodecException;
+import java.io.IOException;
+
+/**
+ * Gives an old Jackson the limit on nesting that newer versions have. Without the limit, a cyclic
+ * value would overflow the stack, and a very deep value would become unreadable when the
+ * application upgrades Jackson.
+ */
+final class DepthLimitedGenerator extends JsonGeneratorDelegate {
+  private static final int MAX_DEPTH = 1_000;
+
+  private int depth;
+
+  DepthLimitedGenerator(JsonGenerator generator) {
+    super(generator, false);
+  }
+
+  @Override
+  public void writeStartArray() throws IOException {
+    descend();
+    super.writeStartArray();
+  }
+
+  @Override
+  public void writeEndArray() throws IOException {
+    depth--;
+    super.writeEndArray();
+  }
+
+  @Override
+  public void writeStartObject() throws IOException {
+    descend();
+    super.writeStartObject();
+  }
+
+  @Override
+  public void writeEndObject() throws IOException {
+    depth--;
+    super.writeEndObject();
+  }
+
+  private void descend() {
+    if (++depth > MAX_DEPTH) {
+      throw new CodecException(
+          "its nesting depth exceeds %s levels; use a flatter structure without cycles", MAX_DEPTH);
+    }
+  }
+}

@@ -1,0 +1,90 @@
+package io.tidemark.machine.internal.codec.schema;
+
+import com.fasterxml.jackson.core.io.NumberOutput;
+import io.tidemark.internal.protocol.codec.JacksonVersion;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.math.RoundingMode;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Prints a floating-point number as the shortest decimal that identifies it, as {@link
+ * Double#toString} does from Java 19 on. Java 17 sometimes prints other digits, which a replica on
+ * a later JDK would reject as a loss of precision. Jackson has a fast implementation from version
+ * 2.14 on, and for older versions this class computes the same text more slowly.
+ */
+final class ShortestDecimal {
+  // Two decimals with at most this many digits never denote the same normal number.
+  private static final int UNIQUE_DOUBLE_DIGITS = 15;
+  private static final int UNIQUE_FLOAT_DIGITS = 6;
+
+  private ShortestDecimal() {}
+
+  static String ofDouble(double value) {
+    return JacksonVersion.PRINTS_SHORTEST_DECIMALS
+        ? NumberOutput.toString(value, true)
+        : computeDouble(value);
+  }
+
+  static String ofFloat(float value) {
+    return JacksonVersion.PRINTS_SHORTEST_DECIMALS
+        ? NumberOutput.toString(value, true)
+        : computeFloat(value);
+  }
+
+  static String computeDouble(double value) {
+    int uniqueDigits = Math.abs(value) < Double.MIN_NORMAL ? 0 : UNIQUE_DOUBLE_DIGITS;
+    return shorten(
+        value, Double.toString(value), uniqueDigits, text -> Double.parseDouble(text) == value);
+  }
+
+  static String computeFloat(float value) {
+    int uniqueDigits = Math.abs(value) < Float.MIN_NORMAL ? 0 : UNIQUE_FLOAT_DIGITS;
+    return shorten(
+        value, Float.toString(value), uniqueDigits, text -> Float.parseFloat(text) == value);
+  }
+
+  private static String shorten(
+      double value, String jdkText, int uniqueDigits, Predicate<String> denotesValue) {
+    if (value == 0 || !Double.isFinite(value)) {
+      return jdkText;
+    }
+    BigDecimal shortest = new BigDecimal(jdkText);
+    if (shortest.precision() > uniqueDigits) {
+      BigDecimal exact = new BigDecimal(value);
+      // The notation always has room for two digits.
+      for (int digits = shortest.precision(); digits >= 2; digits--) {
+        Optional<BigDecimal> rounded = round(exact, digits, denotesValue);
+        if (rounded.isEmpty()) {
+          break;
+        }
+        shortest = rounded.get();
+      }
+    }
+    return inJavaNotation(shortest.stripTrailingZeros());
+  }
+
+  /**
+   * The gap above a power of two is wider, so the decimal above may fit when the nearest does not.
+   */
+  private static Optional<BigDecimal> round(
+      BigDecimal exact, int digits, Predicate<String> denotesValue) {
+    return Stream.of(RoundingMode.HALF_EVEN, RoundingMode.UP)
+        .map(mode -> exact.round(new MathContext(digits, mode)))
+        .filter(rounded -> denotesValue.test(rounded.toString()))
+        .findFirst();
+  }
+
+  private static String inJavaNotation(BigDecimal decimal) {
+    int exponent = decimal.precision() - decimal.scale() - 1;
+    return exponent >= -3 && exponent < 7
+        ? withFraction(decimal)
+        : withFraction(decimal.scaleByPowerOfTen(-exponent)) + "E" + exponent;
+  }
+
+  private static String withFraction(BigDecimal decimal) {
+    return decimal.toPlainString() + (decimal.scale() > 0 ? "" : ".0");
+  }
+}

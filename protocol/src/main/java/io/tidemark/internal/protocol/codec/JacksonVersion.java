@@ -1,0 +1,23 @@
+package io.tidemark.internal.protocol.codec;
+
+import com.fasterxml.jackson.core.json.PackageVersion;
+
+/**
+ * Tells which features the Jackson on the class path has. The application chooses that version, and
+ * it may be as old as 2.13. Code that uses a later feature must check here first, and must read and
+ * write the same bytes without the feature.
+ */
+public final class JacksonVersion {
+  private static final int MINOR = PackageVersion.VERSION.getMinorVersion();
+
+  /** Whether Jackson can print floating-point numbers independently of the JDK. */
+  public static final boolean PRINTS_SHORTEST_DECIMALS = MINOR >= 14;
+
+  /** Whether parsers limit the length of strings and numbers. */
+  public static final boolean LIMITS_VALUES = MINOR >= 15;
+
+  /** Whether parsers limit the length of field names, and generators limit nesting. */
+  public static final boolean LIMITS_STRUCTURE = MINOR >= 16;
+
+  private JacksonVersion() {}
+}
