@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigUtil;
+import io.tidemark.internal.journal.files.WindowsFiles;
 import io.tidemark.internal.settings.SettingsReader;
 import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
 import java.io.IOException;
@@ -47,7 +48,11 @@ public final class RunningTimersFile implements TimerCrashGuard {
       if (Files.exists(file)) {
         report(ByteBuffer.wrap(Files.readAllBytes(file)).asCharBuffer().toString(), warn);
       }
-      map(file);
+      // Windows could not delete the directory until the garbage collector has released the
+      // mapping.
+      if (!WindowsFiles.isWindows(file)) {
+        map(file);
+      }
     } catch (IOException | UnsupportedOperationException e) {
       warn.accept(
           "Cannot use %s. Timers run, but the next start cannot name one that ends the JVM: %s"

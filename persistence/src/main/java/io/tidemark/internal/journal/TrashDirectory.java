@@ -3,9 +3,7 @@ package io.tidemark.internal.journal;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.log.BackgroundDeleter;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.UUID;
 
 /**
@@ -31,7 +29,7 @@ final class TrashDirectory {
   void take(Path folder) throws IOException {
     if (DurableFiles.exists(folder)) {
       Path renamed = directory.resolve(UUID.randomUUID() + SUFFIX);
-      Files.move(folder, renamed, StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.rename(folder, renamed);
       try {
         DurableFiles.forceDirectory(folder.getParent());
       } finally {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.archive.store;
 
+import io.tidemark.internal.journal.files.StrayFiles;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
@@ -7,7 +8,7 @@ import java.util.TreeSet;
 /**
  * Collects the result of a listing from the names that a store returns, in any order. Nodes read
  * and delete what a listing contains, so names that are invalid or outside of the requested folder
- * are left out.
+ * are left out, and so are {@link StrayFiles}.
  *
  * <p>Invariant: the names take at most {@link StoreLimits#MAX_METADATA_BYTES}. A longer listing
  * fails instead of being truncated, because its reader would conclude that objects are missing.
@@ -40,6 +41,7 @@ public final class BoundedListing {
     if (!name.startsWith(folder)
         || name.compareTo(after) <= 0
         || !StoreLimits.isValidName(name)
+        || StrayFiles.isStray(name.substring(name.lastIndexOf('/') + 1))
         || !names.add(name)) {
       return;
     }

@@ -183,7 +183,8 @@ final class DirectoryObjectStore implements ObjectStore {
 
   @Override
   public String urlOf(String name) {
-    return root.resolve(name).toString();
+    // Callers look for the object's name in this text, so it must keep its slashes on Windows.
+    return root.resolve(name).toString().replace(root.getFileSystem().getSeparator(), "/");
   }
 
   boolean lacks(String folder) {

@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.WindowsFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -16,7 +17,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.SecureDirectoryStream;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
@@ -115,7 +115,7 @@ record StoreDirectory(Path path, DirectoryStream<Path> entries) implements Close
         && target.entries instanceof SecureDirectoryStream<Path> to) {
       from.move(relative(name), to, relative(newName));
     } else {
-      Files.move(path.resolve(name), target.path.resolve(newName), StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.rename(path.resolve(name), target.path.resolve(newName));
     }
   }
 
@@ -127,8 +127,11 @@ record StoreDirectory(Path path, DirectoryStream<Path> entries) implements Close
     }
   }
 
-  /** Makes the directory's entries durable. */
+  /** Makes the directory's entries durable, except on Windows, where Java cannot do that. */
   void flush() throws IOException {
+    if (WindowsFiles.isWindows(path)) {
+      return;
+    }
     try (FileChannel channel = open(".", Set.of(READ))) {
       channel.force(true);
     }

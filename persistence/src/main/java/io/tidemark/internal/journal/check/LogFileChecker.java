@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.check;
 
+import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.log.DamagedLogException;
 import io.tidemark.internal.journal.log.LogCheckpoint;
@@ -17,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
-import java.util.stream.Stream;
 
 /**
  * Verifies the checksums and the order of all journal entries of one persistence ID, without
@@ -153,10 +153,8 @@ final class LogFileChecker {
     if (!Files.isDirectory(folder)) {
       return Optional.empty();
     }
-    List<Path> found;
-    try (Stream<Path> all = Files.list(folder)) {
-      found = all.filter(LogFileChecker::isSegment).sorted().toList();
-    }
+    List<Path> found =
+        DurableFiles.list(folder).stream().filter(LogFileChecker::isSegment).toList();
     for (int i = 0; i < found.size(); i++) {
       Path file = found.get(i);
       if (i + 1 < found.size()

@@ -4,6 +4,7 @@ import io.tidemark.common.StorageException;
 import io.tidemark.internal.journal.directory.DirectoryIdentity;
 import io.tidemark.internal.journal.directory.DirectoryLock;
 import io.tidemark.internal.journal.directory.StorageDirectory;
+import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.LogFolderNames;
 import io.tidemark.internal.journal.segment.SegmentFiles;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles;
@@ -25,8 +26,8 @@ import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /**
- * Reads a storage directory without changing it. It creates, changes and locks no file, so the
- * directory may be a copy or in use.
+ * Reads a storage directory without changing it. It creates and changes no file, and keeps no lock,
+ * so the directory may be a copy or in use.
  *
  * <p>The command line tools use it to list and verify logs and snapshots, because opening the
  * storage normally would run a recovery and truncate files. If a node is using the directory,
@@ -101,7 +102,7 @@ public final class ReadOnlyStorage {
   /** Compares only inodes, because the device numbers can differ between the kernel's lists. */
   private static boolean isLocked(Path file) throws IOException {
     if (!Files.isReadable(LOCKS)) {
-      return false;
+      return DirectoryLock.isHeld(file.toAbsolutePath().getParent());
     }
     String inode = ":" + Files.getAttribute(file, "unix:ino");
     return Files.readAllLines(LOCKS).stream()
@@ -124,12 +125,10 @@ public final class ReadOnlyStorage {
       if (Files.isDirectory(path.resolve(part))) {
         Set<String> known = new HashSet<>();
         LogFolderNames.list(path.resolve(part)).forEach(id -> known.add(LogFolderNames.encode(id)));
-        try (Stream<Path> folders = Files.list(path.resolve(part))) {
-          folders
-              .filter(folder -> !known.contains(folder.getFileName().toString()))
-              .filter(ReadOnlyStorage::holdsData)
-              .forEach(nameless::add);
-        }
+        DurableFiles.listFolders(path.resolve(part)).stream()
+            .filter(folder -> !known.contains(folder.getFileName().toString()))
+            .filter(ReadOnlyStorage::holdsData)
+            .forEach(nameless::add);
       }
     }
     return nameless;
@@ -147,8 +146,8 @@ public final class ReadOnlyStorage {
     Path folder = journalFolder(persistenceId);
     long bytes = 0;
     if (Files.isDirectory(folder)) {
-      try (Stream<Path> files = Files.list(folder)) {
-        for (Path file : (Iterable<Path>) files.filter(LogFileChecker::isSegment)::iterator) {
+      for (Path file : DurableFiles.list(folder)) {
+        if (LogFileChecker.isSegment(file)) {
           bytes += sizeOf(file);
         }
       }

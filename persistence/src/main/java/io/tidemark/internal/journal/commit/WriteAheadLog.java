@@ -18,7 +18,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -222,7 +221,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
     Path file = folder.resolve(header.fileName());
     DurableFiles.createDirectory(folder);
     if (used != null) {
-      Files.move(used, file, StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.rename(used, file);
     }
     try (FileChannel channel = DurableFiles.openOrCreate(file)) {
       if (channel.size() > capacity) {
@@ -286,7 +285,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
   private Path rename(Segment file) {
     Path settled = file.file.resolveSibling(file.file.getFileName() + WriteAheadReplay.SETTLED);
     try {
-      Files.move(file.file, settled, StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.rename(file.file, settled);
       files.forget(file.file);
       unsettledFiles.remove(file.file);
       return settled;

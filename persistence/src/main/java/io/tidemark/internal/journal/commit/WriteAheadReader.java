@@ -75,7 +75,7 @@ public final class WriteAheadReader {
   /** The files of all writers, with each writer's files in order. */
   public static List<Path> files(Path ahead) throws IOException {
     List<Path> files = new ArrayList<>();
-    for (Path writer : DurableFiles.list(ahead)) {
+    for (Path writer : DurableFiles.listFolders(ahead)) {
       files.addAll(DurableFiles.list(writer));
     }
     files.removeIf(it -> !it.toString().endsWith(SegmentFiles.SUFFIX));

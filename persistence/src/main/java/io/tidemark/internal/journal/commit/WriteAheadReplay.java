@@ -58,7 +58,7 @@ public final class WriteAheadReplay implements WriteAheadReader.Visitor {
     if (!found.isEmpty()) {
       replay(found, journal, unattributed);
     }
-    for (Path writer : DurableFiles.list(ahead)) {
+    for (Path writer : DurableFiles.listFolders(ahead)) {
       for (Path file : DurableFiles.list(writer)) {
         if (found.contains(file) || file.toString().endsWith(SETTLED)) {
           Files.delete(file);

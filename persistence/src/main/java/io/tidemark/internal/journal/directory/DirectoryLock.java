@@ -62,7 +62,7 @@ public final class DirectoryLock implements AutoCloseable {
     FileChannel channel = null;
     try {
       channel = DurableFiles.openOrCreate(directory.resolve(FILE));
-      if (!isLocked(channel)) {
+      if (!tryLock(channel, false)) {
         throw inUse(directory);
       }
       return new DirectoryLock(real, channel);
@@ -75,9 +75,26 @@ public final class DirectoryLock implements AutoCloseable {
     }
   }
 
-  private static boolean isLocked(FileChannel channel) throws IOException {
+  /**
+   * Finds out whether a node uses the directory by locking it for a moment. A node that starts in
+   * that moment fails, so use this only where the kernel does not list its locks.
+   */
+  public static boolean isHeld(Path directory) throws IOException {
+    Path real = directory.toRealPath();
+    if (!HELD_HERE.add(real)) {
+      return true;
+    }
+    try (FileChannel channel = FileChannel.open(real.resolve(FILE))) {
+      return !tryLock(channel, true);
+    } finally {
+      HELD_HERE.remove(real);
+    }
+  }
+
+  private static boolean tryLock(FileChannel channel, boolean shared) throws IOException {
     try {
-      FileLock lock = channel.tryLock();
+      // Windows lets nobody else read locked bytes, so lock a byte behind the content.
+      FileLock lock = channel.tryLock(MAX_BYTES, 1, shared);
       return lock != null;
     } catch (OverlappingFileLockException otherClassLoader) {
       return false;

@@ -1,6 +1,7 @@
 package io.tidemark.internal.journal.directory;
 
 import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.LogFolderNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -116,10 +117,9 @@ public final class LogFolderManifest {
 
   private static Collection<String> folders(Path journal) throws IOException {
     Collection<String> names = new TreeSet<>();
-    for (Path folder : DurableFiles.list(journal)) {
-      if (Files.isDirectory(folder)) {
-        names.add(folder.getFileName().toString());
-      }
+    for (Path folder : DurableFiles.listFolders(journal)) {
+      LogFolderNames.requirePortable(folder);
+      names.add(folder.getFileName().toString());
     }
     return names;
   }

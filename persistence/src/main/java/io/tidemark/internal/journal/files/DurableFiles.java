@@ -105,8 +105,33 @@ public final class DurableFiles {
     }
   }
 
-  /** The directory's content, sorted; empty when the directory does not exist. */
+  /** The directory's content without {@link StrayFiles}, sorted; empty if it does not exist. */
   public static List<Path> list(Path directory) throws IOException {
+    return listAll(directory).stream()
+        .filter(it -> !StrayFiles.isStray(it.getFileName().toString()))
+        .toList();
+  }
+
+  /**
+   * The subdirectories that are not hidden, sorted. Fails if the type of an entry cannot be read.
+   */
+  public static List<Path> listFolders(Path directory) throws IOException {
+    List<Path> folders = new ArrayList<>();
+    for (Path entry : listAll(directory)) {
+      try {
+        if (!entry.getFileName().toString().startsWith(".")
+            && Files.readAttributes(entry, BasicFileAttributes.class).isDirectory()) {
+          folders.add(entry);
+        }
+      } catch (NoSuchFileException deletedMeanwhile) {
+        // It is not part of the listing.
+      }
+    }
+    return folders;
+  }
+
+  /** Like {@link #list}, but includes stray files. */
+  public static List<Path> listAll(Path directory) throws IOException {
     List<Path> found = new ArrayList<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
       files.forEach(found::add);
@@ -159,15 +184,32 @@ public final class DurableFiles {
     return file.resolveSibling(file.getFileName() + ".next");
   }
 
+  /** Renames atomically, and replaces an existing file. The caller flushes the directories. */
+  public static void rename(Path from, Path to) throws IOException {
+    DiskOperation move =
+        () ->
+            Files.move(
+                from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    if (WindowsFiles.isWindows(from)) {
+      WindowsFiles.retryWhileInUse(move);
+    } else {
+      move.run();
+    }
+  }
+
   public static void moveIntoPlace(Path from, Path to) throws IOException {
-    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    rename(from, to);
     forceDirectory(to.toAbsolutePath().getParent());
   }
 
   /**
    * Flushes the directory, so that created, renamed and removed files in it survive a power loss.
+   * Does nothing on Windows, where Java cannot open a directory.
    */
   public static void forceDirectory(Path directory) throws IOException {
+    if (WindowsFiles.isWindows(directory)) {
+      return;
+    }
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
     }

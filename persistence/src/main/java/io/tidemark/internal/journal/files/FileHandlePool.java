@@ -12,6 +12,8 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -56,6 +58,7 @@ public final class FileHandlePool implements AutoCloseable {
   private long raiseAtNanos;
   private final Map<Key, Handle> handles = new LinkedHashMap<>(64, 0.75f, true);
 
+  private final Set<Path> unpooledFolders = ConcurrentHashMap.newKeySet();
   private volatile IOException unusable;
 
   public FileHandlePool(int limit) {
@@ -148,6 +151,9 @@ public final class FileHandlePool implements AutoCloseable {
     if (handle == null) {
       handle = new Handle(opening(() -> open(key)));
       handles.put(key, handle);
+      if (unpooledFolders.stream().anyMatch(key.file::startsWith)) {
+        retire(key, handle);
+      }
     }
     handle.users++;
     raiseLimit();
@@ -209,6 +215,17 @@ public final class FileHandlePool implements AutoCloseable {
   public void forgetAllIn(Path folder) throws IOException {
     for (Path file : filesIn(folder)) {
       forget(file);
+    }
+  }
+
+  /** Runs the operation, during which the folder's files are open only while somebody uses them. */
+  public void withoutPooling(Path folder, DiskOperation operation) throws IOException {
+    unpooledFolders.add(folder);
+    try {
+      forgetAllIn(folder);
+      operation.run();
+    } finally {
+      unpooledFolders.remove(folder);
     }
   }
 

@@ -11,16 +11,21 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Encodes persistence IDs as folder names that are safe on every file system, including those that
  * ignore case. All characters except {@code [a-z0-9_~.-]} are percent-encoded in lower-case hex; so
- * is a leading dot. A name longer than 200 bytes becomes {@code =} and the ID's SHA-256, and a file
- * in the folder stores the ID.
+ * are a leading or trailing dot, and the first letter of a name that Windows or a file manager
+ * reserves. A name longer than 200 bytes becomes {@code =} and the ID's SHA-256, and a file in the
+ * folder stores the ID.
  */
 public final class LogFolderNames {
   private static final int LONGEST = 200;
   private static final String ID_FILE = "id";
+
+  private static final Pattern WINDOWS_DEVICE =
+      Pattern.compile("(con|prn|aux|nul|com\\d|lpt\\d)(\\..*)?", Pattern.DOTALL);
 
   private LogFolderNames() {}
 
@@ -39,13 +44,29 @@ public final class LogFolderNames {
     StringBuilder name = new StringBuilder(utf8.length + 8);
     for (int i = 0; i < utf8.length; i++) {
       char c = (char) (utf8[i] & 0xff);
-      if (isPlain(c) && !(c == '.' && i == 0)) {
+      // Windows drops a trailing dot, so "a." would share the folder of "a".
+      boolean isSpecial = i == 0 && isReserved(persistenceId) || i == utf8.length - 1 && c == '.';
+      if (isPlain(c) && !isSpecial) {
         name.append(c);
       } else {
         name.append('%').append(HexFormat.of().toHexDigits(utf8[i]));
       }
     }
     return name.length() <= LONGEST ? name.toString() : "=" + sha256(utf8);
+  }
+
+  private static boolean isReserved(String name) {
+    return StrayFiles.isStray(name) || WINDOWS_DEVICE.matcher(name).matches();
+  }
+
+  /** Refuses a folder whose name lacks an escape, because its log would otherwise appear empty. */
+  public static void requirePortable(Path folder) throws IOException {
+    String name = folder.getFileName().toString();
+    if (isReserved(name) || name.endsWith(".")) {
+      throw new IOException(
+          "the folder %s has a name that is not portable. Rename it, and the snapshots' folder of the same name, to %s"
+              .formatted(folder, encode(decode(name))));
+    }
   }
 
   private static boolean isPlain(char c) {
@@ -85,7 +106,7 @@ public final class LogFolderNames {
   /** The persistence IDs that have a folder in the parent; empty when the parent does not exist. */
   public static List<String> list(Path parent) throws IOException {
     List<String> ids = new ArrayList<>();
-    for (Path folder : DurableFiles.list(parent)) {
+    for (Path folder : DurableFiles.listFolders(parent)) {
       idOf(folder).ifPresent(ids::add);
     }
     return ids;

@@ -1,9 +1,11 @@
 package io.tidemark.internal.journal.log;
 
 import io.tidemark.internal.journal.files.DiskOperation;
+import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -76,7 +78,13 @@ public final class BackgroundDeleter {
     if (files.isEmpty()) {
       return false;
     }
-    Files.deleteIfExists(files.getLast());
+    try {
+      Files.deleteIfExists(files.getLast());
+    } catch (DirectoryNotEmptyException e) {
+      // A file manager may have added a file since the listing. The retry deletes that file first.
+      files.addAll(DurableFiles.listAll(files.getLast()));
+      throw e;
+    }
     files.removeLast();
     return true;
   }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.journal.log;
 
+import io.tidemark.internal.journal.files.DiskOperation;
+import io.tidemark.internal.journal.files.WindowsFiles;
 import io.tidemark.internal.journal.segment.RepairedSegment;
 import io.tidemark.internal.journal.segment.Segment;
 import java.io.IOException;
@@ -59,6 +61,15 @@ final class LogFiles {
     }
     forget(new SegmentChain(persistenceId, folder, context, recovered.segments()));
     end.acknowledgeOnly(recovered.highest());
+  }
+
+  /** Runs the rename of the folder, which Windows refuses while a file in the folder is open. */
+  void moveAway(DiskOperation rename) throws IOException {
+    if (WindowsFiles.isWindows(folder)) {
+      context.files().withoutPooling(folder, rename);
+    } else {
+      rename.run();
+    }
   }
 
   /** Closes and forgets the files, which were moved away. */

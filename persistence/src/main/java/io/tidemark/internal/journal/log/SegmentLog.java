@@ -107,7 +107,7 @@ public final class SegmentLog {
   public void resetToEmpty(DiskOperation removal) throws IOException {
     synchronized (flushLock) {
       synchronized (this) {
-        removal.run();
+        files.moveAway(removal);
         failure.clear();
         checkpoints.opened(LogCheckpoint.NONE);
         end.found(0);

@@ -6,9 +6,7 @@ import io.tidemark.internal.journal.log.SegmentLog;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles;
 import io.tidemark.internal.log.LogState;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 
 /**
@@ -63,7 +61,7 @@ public final class QuarantineDirectory {
 
   private static void move(Path from, Path to) throws IOException {
     if (DurableFiles.exists(from)) {
-      Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.rename(from, to);
       DurableFiles.forceDirectory(to.getParent());
       DurableFiles.forceDirectory(from.getParent());
     }

@@ -9,7 +9,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 
@@ -63,7 +62,7 @@ public final class IndexFile {
         channel.truncate(0);
         DurableFiles.writeFully(channel, bytes, 0);
       }
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      DurableFiles.rename(next, file);
     } catch (IOException e) {
       DurableFiles.discard(next, e);
       throw e;

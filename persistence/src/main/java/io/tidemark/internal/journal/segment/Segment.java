@@ -12,7 +12,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 
 /**
@@ -64,7 +63,7 @@ public class Segment implements FileRegion.Source {
         }
         DurableFiles.writeFully(channel, header.encode(), 0);
       }
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      DurableFiles.rename(next, file);
       return new Segment(files, file, header, allocated);
     } catch (IOException e) {
       DurableFiles.discard(next, e);

@@ -10,7 +10,6 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -82,7 +81,7 @@ public final class SnapshotFiles {
   /** Like {@link #save}, but without a flush: a power loss can damage or remove the snapshot. */
   public void saveUnforced(String persistenceId, Key key, Content content) throws IOException {
     Path next = write(persistenceId, key, content, false);
-    Files.move(next, file(persistenceId, key), StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.rename(next, file(persistenceId, key));
   }
 
   private Path write(String persistenceId, Key key, Content content, boolean forced)

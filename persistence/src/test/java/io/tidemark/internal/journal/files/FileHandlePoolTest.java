@@ -1,7 +1,9 @@
 package io.tidemark.internal.journal.files;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.journal.files.SimulatedDisk.Op;
@@ -9,10 +11,14 @@ import io.tidemark.internal.journal.log.LogFixture;
 import io.tidemark.internal.journal.log.SegmentLogRegistry;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class FileHandlePoolTest {
   private static final int LOGS = 100;
@@ -55,6 +61,24 @@ class FileHandlePoolTest {
   private static void writeToAll(SegmentLogRegistry logs, int sequenceNr) throws IOException {
     for (int i = 0; i < LOGS; i++) {
       logs.log("a" + i).append(LogFixture.encoded("a" + i, sequenceNr, "x"), true);
+    }
+  }
+
+  @Test
+  void no_handle_stays_open_in_a_folder_that_is_being_renamed(@TempDir Path folder)
+      throws IOException {
+    Path file = Files.createFile(folder.resolve("segment"));
+    try (FileHandlePool pool = new FileHandlePool(10)) {
+      FileChannel before = pool.use(file, FileHandlePool.Access.WRITE, it -> it);
+
+      pool.withoutPooling(
+          folder,
+          () -> {
+            assertFalse(before.isOpen());
+            assertFalse(pool.use(file, FileHandlePool.Access.READ, it -> it).isOpen());
+          });
+
+      assertTrue(pool.use(file, FileHandlePool.Access.READ, it -> it).isOpen());
     }
   }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
@@ -25,6 +26,10 @@ class LogFolderNamesTest {
           "a\0b",
           "%2e",
           "=sha",
+          "nul",
+          "com1.log",
+          "twin.",
+          "desktop.ini",
           "Twin",
           "twin",
           "TWIN",
@@ -44,8 +49,12 @@ class LogFolderNamesTest {
       assertTrue(name.matches("[a-z0-9_~%=-][a-z0-9_.~%-]*"), name);
       assertThat(name.getBytes(StandardCharsets.UTF_8).length).as(name).isLessThanOrEqualTo(200);
       assertTrue(names.add(name.toLowerCase(Locale.ROOT)), name);
+      assertThat(name).doesNotEndWith(".").isNotIn("nul", "com1.log", "desktop.ini");
       LogFolderNames.create(parent.resolve(name), id);
+      LogFolderNames.requirePortable(parent.resolve(name));
     }
+    Files.createFile(parent.resolve("desktop.ini"));
+    Files.createFile(parent.resolve("notes.txt"));
 
     assertEquals(Set.copyOf(NASTY), Set.copyOf(LogFolderNames.list(parent)));
   }

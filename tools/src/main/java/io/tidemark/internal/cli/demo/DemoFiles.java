@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.demo;
 
+import io.tidemark.internal.journal.files.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,8 +39,6 @@ final class DemoFiles {
     if (!Files.isDirectory(dir)) {
       return false;
     }
-    try (Stream<Path> entries = Files.list(dir)) {
-      return entries.findAny().isEmpty();
-    }
+    return DurableFiles.list(dir).isEmpty();
   }
 }
