@@ -697,6 +697,40 @@
               </execution>
             </executions>
           </plugin>
+          <plugin>
+            <groupId>de.thetaphi</groupId>
+            <artifactId>forbiddenapis</artifactId>
+            <version>3.10</version>
+            <configuration>
+              <failOnMissingClasses>false</failOnMissingClasses>
+            </configuration>
+            <executions>
+              <execution>
+                <id>jvm-defaults</id>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+                <configuration>
+                  <bundledSignatures>jdk-unsafe</bundledSignatures>
+                  <signaturesFiles>${maven.multiModuleProjectDirectory}/.mvn/forbidden-apis.txt</signaturesFiles>
+                  <!-- It is safe with %s. DefaultLocaleTest checks the format strings, which this plugin cannot see. -->
+                  <signaturesWithSeveritySuppress>java.lang.String#formatted(java.lang.Object[])</signaturesWithSeveritySuppress>
+                </configuration>
+              </execution>
+              <execution>
+                <id>jvm-defaults-in-tests</id>
+                <goals>
+                  <goal>testCheck</goal>
+                </goals>
+                <configuration>
+                  <signatures>
+                    java.lang.String#toLowerCase() @ Pass Locale.ROOT
+                    java.lang.String#toUpperCase() @ Pass Locale.ROOT
+                  </signatures>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
         </plugins>
       </build>
     </profile>

@@ -20,12 +20,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks that no source file formats a number, or changes the case of a text, in the JVM's default
- * locale.
+ * Checks that no source file formats a number in the JVM's default locale.
  *
  * <p>In an Arabic locale, {@code %d} writes Arabic-Indic digits, which breaks file names, SQL and
- * settings. In a Turkish locale, the lower case of {@code I} is not {@code i}. Write {@code %s} for
- * a plain number, and pass {@code Locale.ROOT} for everything else.
+ * settings. Write {@code %s} for a plain number, and pass {@code Locale.ROOT} for everything else.
+ * The strict build finds other uses of the default locale with forbidden-apis, which cannot see
+ * format strings.
  */
 class DefaultLocaleTest {
   /** These files format all their texts with one method, which passes {@code Locale.ROOT}. */
@@ -49,7 +49,6 @@ class DefaultLocaleTest {
           "(?s)/\\*.*?\\*/|//[^\\n]*|'\\\\?.'"
               + "|(?<literal>\"\"\".*?\"\"\"|\"(?:\\\\.|[^\"\\\\])*+\")"
               + "|(?<locale>\\bLocale\\.ROOT\\b)"
-              + "|(?<changeOfCase>to(?:Lower|Upper)Case\\(\\)|::to(?:Lower|Upper)Case)"
               + "|(?<end>;)");
 
   /** Also matches a literal that ends with the dot, before a precision that is computed. */
@@ -77,8 +76,7 @@ class DefaultLocaleTest {
         "String.format(\"%019d.seg\", offset);",
         "String.format(Locale.ROOT, \"%d\", port); \"port = %d\".formatted(port);",
         "(\"%,.\" + decimals + \"f\").formatted(value);",
-        "out.printf(\"%.1f s\", seconds);",
-        "name().toLowerCase(Locale.ROOT) + name().toUpperCase();"
+        "out.printf(\"%.1f s\", seconds);"
       })
   void a_use_of_the_default_locale_is_found(String code) {
     assertEquals(1, usesOfDefaultLocale(code).size());
@@ -101,10 +99,9 @@ class DefaultLocaleTest {
         statementHasLocale = false;
       } else if (token.group("locale") != null) {
         statementHasLocale = true;
-      } else if (token.group("changeOfCase") != null
-          || (token.group("literal") != null
-              && !statementHasLocale
-              && NUMBER_FORMAT.matcher(token.group()).find())) {
+      } else if (token.group("literal") != null
+          && !statementHasLocale
+          && NUMBER_FORMAT.matcher(token.group()).find()) {
         uses.add(token.group());
       }
     }

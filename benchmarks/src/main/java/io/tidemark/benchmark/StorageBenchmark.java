@@ -2,6 +2,7 @@ package io.tidemark.benchmark;
 
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,7 +55,7 @@ public final class StorageBenchmark implements Callable<Integer> {
   @Option(names = "--only", split = ",", description = "Parts to run: ${COMPLETION-CANDIDATES}")
   private Set<Part> parts = EnumSet.allOf(Part.class);
 
-  private final PrintWriter out = new PrintWriter(System.out, true);
+  private final PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
 
   public static void main(String[] args) {
     CommandLine command = new CommandLine(new StorageBenchmark());

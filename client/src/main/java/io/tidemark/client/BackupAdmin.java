@@ -39,7 +39,7 @@ import java.util.function.Consumer;
 public final class BackupAdmin {
 
   private static final Executor LATER =
-      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Runnable::run);
 
   private final MetadataClient metadata;
   private final ElasticThreadPool pool;

@@ -106,8 +106,10 @@ public final class MigrationCommand {
     }
     if (!adapted(config, to).containsAll(adapted(config, from))) {
       out.printf(
+          Locale.ROOT,
           "The application could not read its events. Copy event-adapters and event-adapter-bindings from %s to %s%n",
-          from.journal(), to.journal());
+          from.journal(),
+          to.journal());
       return 1;
     }
     ActorSystem<Void> system = start(adjusted(adjusted(config, from), to));
@@ -127,7 +129,7 @@ public final class MigrationCommand {
       system.getWhenTerminated().toCompletableFuture().join();
     }
     // After the node's last lines of log, so that they do not hide it.
-    out.printf("%n%s%n", result);
+    out.printf(Locale.ROOT, "%n%s%n", result);
     return code;
   }
 

@@ -19,6 +19,7 @@ import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.LocalTime;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -302,7 +303,7 @@ public final class ChaosRun {
         String.format(
             Locale.ROOT,
             "%1$tT.%1$tL %2$4.0f s  %3$s",
-            LocalTime.now(),
+            LocalTime.now(ZoneId.systemDefault()),
             log.secondsAt(System.nanoTime()),
             text));
   }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /** Repeats a benchmark, and tells what came out. */
@@ -52,6 +53,7 @@ public final class BenchmarkRunner {
 
   private static void describeMachine(ClusterOptions options) throws IOException {
     System.out.printf(
+        Locale.ROOT,
         "machine  %s cores, %s, JVM %s, disk %s; load average before: %s%n",
         Runtime.getRuntime().availableProcessors(),
         System.getProperty("os.name") + " " + System.getProperty("os.version"),

@@ -22,6 +22,7 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.security.ClientQuotas;
 import io.tidemark.internal.security.SecuritySettings;
 import io.tidemark.internal.settings.SettingsReader;
+import io.tidemark.internal.text.HostAddresses;
 import io.tidemark.internal.wire.WireSerializer;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -126,7 +127,7 @@ public record TidemarkSettings(
     String allowed = "a list of host:port, one for each voter";
     for (String voter : read.texts("tidemark.controller.voters", allowed)) {
       String address = voter.substring(voter.indexOf('@') + 1);
-      if (!address.matches("[^:@]+:[0-9]{1,5}")) {
+      if (!HostAddresses.isHostAndPort(address)) {
         read.fail("tidemark.controller.voters", voter, allowed);
       }
       voters.add(address);

@@ -6,6 +6,7 @@ import io.tidemark.common.Acl.Permission;
 import io.tidemark.common.Acl.Resource;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.security.ReservedResources;
+import io.tidemark.internal.text.HostAddresses;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -129,7 +130,7 @@ public final class AclsImage {
     boolean isImplied =
         acl.permission() == Permission.ALLOW
             && IMPLIED_BY.getOrDefault(operation, Set.of()).contains(acl.operation());
-    return (acl.host().equals(Acl.ANY) || acl.host().equals(host))
+    return (acl.host().equals(Acl.ANY) || HostAddresses.canonical(acl.host()).equals(host))
         && (acl.operation() == operation || acl.operation() == Operation.ALL || isImplied);
   }
 

@@ -120,4 +120,16 @@ class AclsImageTest {
 
     assertEquals(ErrorCode.INVALID_REQUEST, create(READS));
   }
+
+  @Test
+  void a_rule_denies_an_ipv6_address_however_it_is_written() {
+    RequiredPermission read = RequiredPermission.topic(READ, "orders");
+    for (String address : List.of("fd00::a", "[FD00::A]", "fd00:0:0:0:0:0:0:a")) {
+      AclsImage rules =
+          AclsImage.NONE.plus(READS).plus(Acl.deny(ALICE, READ, TOPIC, "orders").from(address));
+
+      assertFalse(rules.allow(ALICE, "fd00:0:0:0:0:0:0:a", read));
+      assertTrue(rules.allow(ALICE, "fd00:0:0:0:0:0:0:b", read));
+    }
+  }
 }

@@ -17,6 +17,7 @@ import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.internal.journal.directory.DirectoryIdentity;
 import io.tidemark.internal.text.EscapingPrinter;
+import io.tidemark.internal.text.HostAddresses;
 import io.tidemark.management.internal.monitor.NodeReporter;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -238,7 +239,7 @@ final class NodeCommand implements Callable<Integer> {
     }
     own.put("tidemark.broker.rack", rack);
     own.put("akka.remote.artery.canonical.port", checkPort("--port", port));
-    own.put("akka.remote.artery.canonical.hostname", host);
+    own.put("akka.remote.artery.canonical.hostname", HostAddresses.withBrackets(host));
     if (insecure) {
       own.put("tidemark.security.insecure", true);
     }
@@ -311,7 +312,7 @@ final class NodeCommand implements Callable<Integer> {
   }
 
   private void checkSeed(String seed) {
-    if (!seed.matches("[^:@/]+:[0-9]{1,5}")) {
+    if (!HostAddresses.isHostAndPort(seed)) {
       throw wrong("--seed " + seed + "; allowed: host:port");
     }
   }

@@ -31,7 +31,7 @@ public final class RequestRetrier {
   private static final int LEAST_ATTEMPTS = 3;
 
   private static final Executor LATER =
-      CompletableFuture.delayedExecutor(PAUSE_MS, TimeUnit.MILLISECONDS);
+      CompletableFuture.delayedExecutor(PAUSE_MS, TimeUnit.MILLISECONDS, Runnable::run);
 
   private final ClusterNodes nodes;
   private final Duration limit;

@@ -4,6 +4,7 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.text.HostAddresses;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -83,7 +84,8 @@ public final class TopicResolver {
   }
 
   public static String hostOf(RegisteredBroker broker) {
-    return broker.kafkaAddress().substring(0, broker.kafkaAddress().lastIndexOf(':'));
+    String address = broker.kafkaAddress();
+    return HostAddresses.withoutBrackets(address.substring(0, address.lastIndexOf(':')));
   }
 
   public static int portOf(RegisteredBroker broker) {

@@ -43,6 +43,9 @@ public final class TransactionListingRequests {
   private final BrokerApi broker;
   private final TransactionCoordinatorGateway coordinators;
 
+  /** Has one daemon thread, which exits when it is idle, so the pool needs no shutdown. */
+  private final ForkJoinPool filtering = new ForkJoinPool(1);
+
   public TransactionListingRequests(int brokerId, BrokerApi broker) {
     this.brokerId = brokerId;
     this.broker = broker;
@@ -124,14 +127,13 @@ public final class TransactionListingRequests {
           new ListTransactions(partition),
           // A client's pattern over many ids must not take the thread of all clients.
           found ->
-              ForkJoinPool.commonPool()
-                  .execute(
-                      () -> {
-                        synchronized (response) {
-                          put(found, predicate, response);
-                        }
-                        answers.answered();
-                      }));
+              filtering.execute(
+                  () -> {
+                    synchronized (response) {
+                      put(found, predicate, response);
+                    }
+                    answers.answered();
+                  }));
     }
   }
 

@@ -83,11 +83,21 @@ record DemoResult(
   void print(PrintStream out) {
     Figures f = figures;
     out.println();
-    out.printf("%-10s %-22s %-22s %s%n", "partition", "leader@epoch before", "after", "in sync");
+    out.printf(
+        Locale.ROOT,
+        "%-10s %-22s %-22s %s%n",
+        "partition",
+        "leader@epoch before",
+        "after",
+        "in sync");
     for (int i = 0; i < after.size(); i++) {
       out.printf(
+          Locale.ROOT,
           "%-10s %-22s %-22s %s%n",
-          i, leader(before.get(i)), leader(after.get(i)), after.get(i).isr());
+          i,
+          leader(before.get(i)),
+          leader(after.get(i)),
+          after.get(i).isr());
     }
     out.println();
     out.println("leader@epoch  the node that accepts writes, before the kill and at the end;");
@@ -120,6 +130,7 @@ record DemoResult(
         stall,
         truncated);
     out.printf(
+        Locale.ROOT,
         "replicas    %s, in-sync replicas %s%n",
         f.replicasIdentical() ? "identical" : "DIFFERENT",
         f.isrRestored() ? "complete" : "NOT COMPLETE");
