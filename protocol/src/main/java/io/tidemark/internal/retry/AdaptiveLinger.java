@@ -10,6 +10,9 @@ package io.tidemark.internal.retry;
  * fail to arrive, it waits in exponentially fewer rounds.
  */
 final class AdaptiveLinger {
+  /** This many requests fill a round well. Waiting for more would only leave the CPUs idle. */
+  private static final int ENOUGH_CALLS = 300;
+
   /** The longest wait. Callers that are silent for this long are not expected any more. */
   static final long MAX_NANOS = 5_000_000;
 
@@ -39,7 +42,7 @@ final class AdaptiveLinger {
 
   /** Call it while calls wait, and no round is under way. */
   long dueAt(int waiting, long patienceNanos, long now) {
-    if (!expectsCalls() || waiting >= answered + independentCalls) {
+    if (!expectsCalls() || waiting >= Math.min(ENOUGH_CALLS, answered + independentCalls)) {
       return now;
     }
     if (lingerUntil == RetryState.NEVER) {
