@@ -14,33 +14,44 @@ import akka.stream.KillSwitches;
 import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.Source;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.bench.callers.CpuTime;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.entities.JournalQueries;
 import io.tidemark.internal.protocol.TopicName;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
- * Writes events of 250 bytes, and recovers entities, on whichever journal the configuration names.
- * {@code benchmarks/journals/run} starts it. Arguments: a name, the number of events for each busy
- * entity, and the IDs of the further processes whose processor time counts. With 0 events, it is
- * only a node. The name "queries" measures what queries cost on the replicated journal.
+ * Measures how fast entities persist events of 250 bytes and recover, on whichever journal the
+ * configuration names. {@code benchmarks/journals/run} starts it. After warming up, it measures one
+ * round for each line of standard input, so that several journals can take turns.
+ *
+ * <p>The arguments are the journal's name, the seconds for each workload, and the IDs of further
+ * processes whose CPU time counts. With 0 seconds, it only runs a node. With the name "queries", it
+ * measures what queries cost on the replicated journal, and the second argument scales the number
+ * of events.
  */
 public final class EntityBenchmark {
   private static final int BUSY_ENTITIES = 200;
+  private static final int RECOVERING_ENTITIES = 2_000;
+  private static final int WARM_COMPILER_PERCENT = 10;
+  private static final int MAX_WARM_UP_SECONDS = 300;
   private static final long TIMEOUT_SECONDS = 120;
   private static final int TAGS = 50;
   private static final int QUERIES_BY_ID = 2_000;
@@ -85,44 +96,79 @@ public final class EntityBenchmark {
 
   private final ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "entities");
   private final Map<String, Object> figures = new LinkedHashMap<>();
-  private final List<String> others;
+  private final List<ProcessHandle> processes = new ArrayList<>(List.of(ProcessHandle.current()));
   private Supplier<Set<String>> tags = Set::of;
 
   private EntityBenchmark(List<String> others) {
-    this.others = others;
+    others.forEach(pid -> processes.add(ProcessHandle.of(Long.parseLong(pid)).orElseThrow()));
   }
 
   public static void main(String[] args) throws Exception {
     EntityBenchmark it = new EntityBenchmark(List.of(args).subList(2, args.length));
-    int events = Integer.parseInt(args[1]);
+    int amount = Integer.parseInt(args[1]);
     if (it.system.settings().config().hasPath("tidemark.broker.id")) {
       Tidemark.get(it.system).joinCluster(() -> {});
       Tidemark.get(it.system).whenReady().toCompletableFuture().join();
     }
-    if (events == 0) {
+    if (amount == 0) {
       return;
     }
     try {
       if (args[0].equals("queries")) {
-        it.queries(events);
+        it.queries(amount);
+        it.printFigures();
       } else {
-        it.entities(args[0], events);
+        it.entities(args[0], amount);
       }
-      System.out.println(new ObjectMapper().writeValueAsString(it.figures));
     } finally {
       it.system.terminate();
     }
   }
 
-  private void entities(String journal, int events) throws InterruptedException {
-    run("warm", BUSY_ENTITIES, BUSY_ENTITIES, events / 2);
-    run("short", 5 * events, BUSY_ENTITIES, 20);
-    run("short", 5 * events, 16, 0);
-    figures.clear();
+  private void entities(String journal, int seconds) throws Exception {
+    run("short", RECOVERING_ENTITIES, BUSY_ENTITIES, 20);
+    Map<String, Callable<Long>> workloads = new LinkedHashMap<>();
+    workloads.put(
+        "busyEvents", () -> run("busy" + System.nanoTime(), BUSY_ENTITIES, BUSY_ENTITIES, 50));
+    workloads.put("recoveries", () -> run("short", RECOVERING_ENTITIES, 16, 0));
+    workloads.put("loneEvents", () -> run("lone" + System.nanoTime(), 1, 1, 500));
+    for (var workload : workloads.entrySet()) {
+      for (int spent = 0; spent < MAX_WARM_UP_SECONDS; spent += seconds) {
+        if (measure(workload.getKey(), seconds, workload.getValue()).compilerPercent()
+            < WARM_COMPILER_PERCENT) {
+          break;
+        }
+      }
+    }
     figures.put("journal", journal);
-    run("lone", 1, 1, 2 * events);
-    run("busy", BUSY_ENTITIES, BUSY_ENTITIES, events);
-    run("short", 5 * events, 16, 0);
+    printFigures();
+    BufferedReader turns =
+        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    while (turns.readLine() != null) {
+      for (var workload : workloads.entrySet()) {
+        measure(workload.getKey(), seconds, workload.getValue());
+      }
+      printFigures();
+    }
+  }
+
+  private void printFigures() throws IOException {
+    System.out.println(new ObjectMapper().writeValueAsString(figures));
+  }
+
+  /** Repeats a piece of work, which returns its number of operations, until the time has passed. */
+  private CpuTime measure(String name, int seconds, Callable<Long> work) throws Exception {
+    CpuTime before = CpuTime.of(processes);
+    long begunAt = System.nanoTime();
+    long count = 0;
+    do {
+      count += work.call();
+    } while (System.nanoTime() - begunAt < TimeUnit.SECONDS.toNanos(seconds));
+    figures.put(name + "PerSecond", count * 1_000_000_000 / (System.nanoTime() - begunAt));
+    CpuTime used = CpuTime.of(processes).since(before);
+    figures.put(name + "CpuMicros", used.totalNanos() / 1_000 / count);
+    figures.put(name + "CompilerPercent", used.compilerPercent());
+    return used;
   }
 
   /** It writes about 1,000 times so many events in all. Each event reaches one live query. */
@@ -141,7 +187,7 @@ public final class EntityBenchmark {
     prefix.set("tag");
     withQueries(TAGS, it -> queries.eventsByTag("tag" + it, Offset.noOffset()), "byTag", each);
     run("alone", QUERIES_BY_ID, BUSY_ENTITIES, 1);
-    run("alone", QUERIES_BY_ID, BUSY_ENTITIES, each);
+    measure("aloneEvents", 0, () -> run("alone", QUERIES_BY_ID, BUSY_ENTITIES, each));
     withQueries(
         QUERIES_BY_ID,
         it -> queries.eventsByPersistenceId("Writer|byId-" + it, 1, Long.MAX_VALUE),
@@ -161,12 +207,11 @@ public final class EntityBenchmark {
     figures.put("rareReadBytesCleaned", readRareTag(queries));
     figures.put(
         "journalBytes",
-        cleaned.replicas().stream().mapToLong(it -> it.remainingBytes()).sum()
-            / (1 + others.size()));
+        cleaned.replicas().stream().mapToLong(it -> it.remainingBytes()).sum() / processes.size());
   }
 
   private void withQueries(int count, IntFunction<Source<?, ?>> query, String round, int events)
-      throws InterruptedException {
+      throws Exception {
     SharedKillSwitch stop = KillSwitches.shared("queries");
     Semaphore delivered = new Semaphore(0);
     for (int i = 0; i < count; i++) {
@@ -174,11 +219,14 @@ public final class EntityBenchmark {
     }
     // The first pass has the start of the queries, and the second replaces its figures.
     for (int each : List.of(1, events)) {
-      long before = processorNanos();
-      run(round, QUERIES_BY_ID, BUSY_ENTITIES, each);
-      acquire(delivered, QUERIES_BY_ID * each);
-      figures.put(
-          round + "EventsCpuMicros", (processorNanos() - before) / 1_000 / QUERIES_BY_ID / each);
+      measure(
+          round + "Events",
+          0,
+          () -> {
+            long written = run(round, QUERIES_BY_ID, BUSY_ENTITIES, each);
+            acquire(delivered, QUERIES_BY_ID * each);
+            return written;
+          });
     }
     stop.shutdown();
   }
@@ -201,10 +249,9 @@ public final class EntityBenchmark {
         Files.readAllLines(Path.of("/proc/self/io")).get(0).replace("rchar: ", ""));
   }
 
-  /** Without events, it measures the recovery of the entities with this name. */
-  private void run(String name, int entities, int atOnce, int events) throws InterruptedException {
+  /** Returns the number of written events, or without events that of recovered entities. */
+  private long run(String name, int entities, int atOnce, int events) throws InterruptedException {
     Semaphore free = new Semaphore(atOnce);
-    long processorNanos = processorNanos();
     long begunAt = System.nanoTime();
     for (int i = 0; i < entities; i++) {
       acquire(free, 1);
@@ -217,25 +264,12 @@ public final class EntityBenchmark {
           .tell(events);
     }
     acquire(free, atOnce);
-    long count = (long) entities * Math.max(1, events);
-    String what = events == 0 ? "recoveries" : name + "Events";
-    figures.put(what + "PerSecond", count * 1_000_000_000 / (System.nanoTime() - begunAt));
-    figures.put(what + "CpuMicros", (processorNanos() - processorNanos) / 1_000 / count);
+    return (long) entities * Math.max(1, events);
   }
 
   private static void acquire(Semaphore free, int permits) throws InterruptedException {
     if (!free.tryAcquire(permits, TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       throw new IllegalStateException("no entity has finished for " + TIMEOUT_SECONDS + " s");
     }
-  }
-
-  private long processorNanos() {
-    Stream<ProcessHandle> further =
-        others.stream()
-            .map(pid -> ProcessHandle.of(Long.parseLong(pid)).orElseThrow())
-            .flatMap(it -> Stream.concat(Stream.of(it), it.descendants()));
-    return Stream.concat(Stream.of(ProcessHandle.current()), further)
-        .mapToLong(it -> it.info().totalCpuDuration().orElse(Duration.ZERO).toNanos())
-        .sum();
   }
 }

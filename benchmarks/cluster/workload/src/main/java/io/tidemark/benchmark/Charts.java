@@ -20,7 +20,8 @@ import java.util.stream.Stream;
  * that it finds there, and compares only runs of the same file.
  */
 public final class Charts {
-  private static final List<String> PEERS = List.of("Kafka", "JRaft", "etcd", "PostgreSQL");
+  private static final List<String> PEERS =
+      List.of("Kafka", "JRaft", "etcd", "PostgreSQL, 2 standbys", "PostgreSQL");
   private static final String BLUE = "#56a8e0";
   private static final String ORANGE = "#e69f00";
   private static final String GRAY = "#c4cad1";

@@ -1,5 +1,6 @@
 package io.tidemark.benchmark;
 
+import io.tidemark.bench.callers.CpuTime;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
@@ -13,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -33,6 +35,9 @@ public final class ClusterBenchmark implements Callable<Integer> {
   private static final String COMMITTABLE = "tidemark-committable";
   private static final String KAFKA_COMMITTING = "kafka-committing";
   private static final String JRAFT_BATCHED = "jraft-batched";
+  private static final String BASELINE = "tidemark-baseline";
+  private static final int WARM_COMPILER_PERCENT = 5;
+  private static final int MAX_WARM_UP_SECONDS = 600;
 
   @Mixin private Plan plan;
 
@@ -44,8 +49,14 @@ public final class ClusterBenchmark implements Callable<Integer> {
       split = ",",
       description =
           "Some of kafka, jraft and etcd; default: all that can run the workload. For read"
-              + " also kafka-committing, and for commands jraft-batched")
+              + " also kafka-committing, and for commands and orders jraft-batched")
   private List<String> against;
+
+  @Option(
+      names = "--baseline",
+      description =
+          "Another checkout of Tidemark to measure. Other systems then run only with --against")
+  private Path baseline;
 
   @Option(names = "--peers-only", description = "Leaves Tidemark itself out")
   private boolean peersOnly;
@@ -90,17 +101,21 @@ public final class ClusterBenchmark implements Callable<Integer> {
     plan.check();
     boolean reads = plan.workload == Plan.Workload.READ;
     List<String> peers = plan.workload.peers();
-    List<String> contestants = new ArrayList<>(against == null ? peers : against);
+    List<String> contestants =
+        new ArrayList<>(Objects.requireNonNullElse(against, baseline == null ? peers : List.of()));
     List<String> allowed =
         switch (plan.workload) {
           case READ -> List.of("kafka", KAFKA_COMMITTING);
-          case COMMANDS -> List.of("jraft", JRAFT_BATCHED);
+          case COMMANDS, ORDERS -> List.of("jraft", JRAFT_BATCHED);
           default -> peers;
         };
     for (String peer : contestants) {
       if (!allowed.contains(peer)) {
         throw new IllegalArgumentException("--against takes some of " + allowed + ", not " + peer);
       }
+    }
+    if (baseline != null) {
+      contestants.add(0, BASELINE);
     }
     if (!peersOnly) {
       contestants.addAll(0, reads ? List.of(TIDEMARK, COMMITTABLE) : List.of(TIDEMARK));
@@ -109,9 +124,9 @@ public final class ClusterBenchmark implements Callable<Integer> {
     Files.createDirectories(results.toAbsolutePath().getParent());
     UsedMemory memory = new UsedMemory(home().resolve("benchmarks/target/holes"));
     List<Measurement> measurements = new ArrayList<>();
-    for (int run = 1; plan.turns && run <= runs; run++) {
+    if (plan.turns) {
       for (String contestant : contestants) {
-        System.out.println("warm-up: " + measure(contestant).toJson());
+        warmUp(contestant);
       }
     }
     for (int run = 1; run <= runs; run++) {
@@ -145,27 +160,43 @@ public final class ClusterBenchmark implements Callable<Integer> {
     return 0;
   }
 
+  /** Repeats unrecorded runs until the JIT compilers no longer distort the result. */
+  private void warmUp(String contestant) throws IOException, InterruptedException {
+    for (int seconds = 0; seconds < MAX_WARM_UP_SECONDS; seconds += plan.warmUp + plan.seconds) {
+      Measurement run = measure(contestant);
+      System.out.println("warm-up: " + run.toJson());
+      if (run.number("compilerPercent") < WARM_COMPILER_PERCENT) {
+        return;
+      }
+    }
+    System.out.println(contestant + " is still compiling; see compilerPercent in its results");
+  }
+
   private Measurement measure(String contestant) throws IOException, InterruptedException {
     List<String> command =
         contestant.startsWith(TIDEMARK) ? tidemark(contestant) : peer(contestant);
     if (!running.containsKey(command)) {
       running.put(command, new ContestantProcess(command, jvmOptions));
     }
+    CpuTime before = running.get(command).cpuTime();
     if (plan.turns) {
       running.get(command).beginTurn(sourceOf(contestant));
     }
     String json = running.get(command).result();
+    CpuTime used = running.get(command).cpuTime().since(before);
     if (!plan.turns) {
       running.remove(command).awaitEnd();
     }
     // The other contestants count each commit, command or query as one record.
-    return Measurement.parse(
-            json.replaceAll("(commits|commands|queries)PerSecond", "recordsPerSecond"))
-        .with("contestant", contestant)
-        .with("callers", plan.onNodes ? "nodes" : "client")
-        .with("roundTripMs", roundTripMs())
-        .with("flush", plan.flush.toString())
-        .with("workload", plan.workload.toString());
+    Measurement measurement =
+        Measurement.parse(
+                json.replaceAll("(commits|commands|queries)PerSecond", "recordsPerSecond"))
+            .with("contestant", contestant)
+            .with("callers", plan.onNodes ? "nodes" : "client")
+            .with("roundTripMs", roundTripMs())
+            .with("flush", plan.flush.toString())
+            .with("workload", plan.workload.toString());
+    return plan.turns ? measurement.with("compilerPercent", used.compilerPercent()) : measurement;
   }
 
   /** Of the loopback address, which netem can delay. A connection opens in one round trip. */
@@ -204,7 +235,9 @@ public final class ClusterBenchmark implements Callable<Integer> {
     List<String> command =
         new ArrayList<>(
             List.of(
-                home().resolve("bin/tidemark").toString(),
+                (contestant.equals(BASELINE) ? baseline : home())
+                    .resolve("bin/tidemark")
+                    .toString(),
                 "bench",
                 plan.workload.callsMachine() ? "machines" : plan.workload.toString(),
                 "--size=" + plan.size,

@@ -99,12 +99,14 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
     return switch (contestant) {
       case "tidemark" -> TIDEMARK;
       case "tidemark-committable" -> TIDEMARK + ", committing";
+      case "tidemark-baseline" -> TIDEMARK + ", earlier build";
       case "kafka" -> "Kafka";
       case "kafka-committing" -> "Kafka, committing";
       case "jraft" -> "JRaft";
       case "jraft-batched" -> "JRaft, batched entries";
       case "etcd" -> "etcd";
       case "r2dbc" -> "PostgreSQL";
+      case "r2dbc-replicated" -> "PostgreSQL, 2 standbys";
       default -> throw new IllegalArgumentException("unknown contestant '" + contestant + "'");
     };
   }

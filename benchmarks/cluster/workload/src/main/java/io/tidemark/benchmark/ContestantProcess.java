@@ -1,11 +1,15 @@
 package io.tidemark.benchmark;
 
+import io.tidemark.bench.callers.CpuTime;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** A contestant's client. It starts and ends its own nodes. */
 final class ContestantProcess {
+  /** The CPU time of a compiler thread that has exited could not be counted. */
+  private static final String KEEP_COMPILER_THREADS = "-XX:-UseDynamicNumberOfCompilerThreads";
+
   private final List<String> command;
   private final Process process;
   private final Thread ending = new Thread(this::destroy);
@@ -14,12 +18,16 @@ final class ContestantProcess {
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
     // Java's launcher reads it, in the client and in the nodes that the client starts.
-    builder.environment().put("JDK_JAVA_OPTIONS", jvmOptions);
+    builder.environment().put("JDK_JAVA_OPTIONS", jvmOptions + " " + KEEP_COMPILER_THREADS);
     // The others have none either.
     builder.environment().put("TIDEMARK_CLASS_ARCHIVE", "off");
     this.command = command;
     this.process = builder.start();
     Runtime.getRuntime().addShutdownHook(ending);
+  }
+
+  CpuTime cpuTime() {
+    return CpuTime.of(List.of(process.toHandle()));
   }
 
   void beginTurn(String source) throws IOException {

@@ -80,6 +80,11 @@ final class Customers implements Machines {
   }
 
   @Override
+  public synchronized Object snapshot() {
+    return List.of(customers.clone(), new HashMap<>(replies), new LinkedHashMap<>(timers));
+  }
+
+  @Override
   public synchronized long read(int machine) {
     return customers[machine].orders();
   }

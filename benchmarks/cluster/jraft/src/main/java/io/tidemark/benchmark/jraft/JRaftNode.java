@@ -28,6 +28,7 @@ public final class JRaftNode implements RpcProcessor<Append> {
 
   private static final int ELECTION_MILLIS = 2_000;
   private static final int TIMER_MILLIS = 20;
+  private static final int SNAPSHOT_SECONDS = 30;
 
   private final List<Node> groups = new ArrayList<>();
   private final List<Counter> counters = new ArrayList<>();
@@ -59,6 +60,10 @@ public final class JRaftNode implements RpcProcessor<Append> {
       Path storage = Files.createDirectories(directory.resolve("group-" + group));
       NodeOptions options = options(group, number, addresses, storage);
       options.getRaftOptions().setSync(plan.flush == Plan.Flush.EACH_COMMIT);
+      if (plan.workload.callsMachine()) {
+        options.setSnapshotUri(storage.resolve("snapshots").toString());
+        options.setSnapshotIntervalSecs(SNAPSHOT_SECONDS);
+      }
       options.setFsm(plan.workload.callsMachine() ? service.addGroup() : node.addGroup());
       node.groups.add(
           new RaftGroupService(name(group), self.copy(), options, server, true).start(false));

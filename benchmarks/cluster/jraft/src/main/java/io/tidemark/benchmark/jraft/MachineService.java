@@ -8,9 +8,16 @@ import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.closure.ReadIndexClosure;
 import com.alipay.sofa.jraft.core.StateMachineAdapter;
 import com.alipay.sofa.jraft.entity.Task;
+import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
+import com.alipay.sofa.jraft.util.Utils;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.benchmark.Plan;
+import java.io.File;
+import java.io.FileOutputStream;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,10 +26,13 @@ import java.util.function.Consumer;
 
 /**
  * Replicates {@link Machines}. Each command is a log entry, unless the plan says batched. All reads
- * of a request share one ReadIndex round. There are no sessions and no snapshots, so it does less
- * work than Tidemark does.
+ * of a request share one ReadIndex round. It writes snapshots, so that JRaft can truncate its log,
+ * but no node restarts and loads one. Unlike Tidemark, it keeps no client sessions.
  */
 final class MachineService implements RpcProcessor<Calls> {
+  private static final String SNAPSHOT_FILE = "state.json";
+  private static final ObjectMapper JSON = new ObjectMapper();
+
   private final Plan plan;
   private final List<Node> groups;
   private final List<Machines> states = new ArrayList<>();
@@ -39,6 +49,12 @@ final class MachineService implements RpcProcessor<Calls> {
     states.add(state);
     return new StateMachineAdapter() {
       @Override
+      public void onSnapshotSave(SnapshotWriter writer, Closure done) {
+        Object copy = state.snapshot();
+        Utils.runInThread(() -> done.run(save(copy, writer)));
+      }
+
+      @Override
       public void onApply(Iterator entries) {
         for (; entries.hasNext(); entries.next()) {
           for (ByteBuffer commands = entries.getData().duplicate(); commands.hasRemaining(); ) {
@@ -50,6 +66,21 @@ final class MachineService implements RpcProcessor<Calls> {
         }
       }
     };
+  }
+
+  private static Status save(Object state, SnapshotWriter writer) {
+    try (var file = new FileOutputStream(new File(writer.getPath(), SNAPSHOT_FILE))) {
+      file.write(JSON.writeValueAsBytes(state));
+      file.getFD().sync();
+      writer.addFile(SNAPSHOT_FILE);
+      return Status.OK();
+    } catch (IOException e) {
+      return new Status(RaftError.EIO, "cannot write the snapshot: %s", e);
+    }
+  }
+
+  boolean batchesEntries() {
+    return plan.batched;
   }
 
   void fireTimers() {

@@ -3,6 +3,7 @@ package io.tidemark.benchmark.jraft;
 import io.tidemark.benchmark.Plan;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.stream.IntStream;
 
 /** The replicated state of one group. */
 interface Machines {
@@ -12,6 +13,9 @@ interface Machines {
   /** How many calls a machine has run. */
   long read(int machine);
 
+  /** Copies the state into a value that another thread can write as JSON. */
+  Object snapshot();
+
   /** A command is the number of a counter. */
   final class Counters implements Machines {
     private final AtomicLongArray sums = new AtomicLongArray(Plan.KEYS);
@@ -19,6 +23,11 @@ interface Machines {
     @Override
     public long apply(ByteBuffer commands, int length) {
       return sums.incrementAndGet(commands.getInt());
+    }
+
+    @Override
+    public Object snapshot() {
+      return IntStream.range(0, sums.length()).mapToLong(sums::get).toArray();
     }
 
     @Override

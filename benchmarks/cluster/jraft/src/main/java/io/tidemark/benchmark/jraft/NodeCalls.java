@@ -5,7 +5,10 @@ import io.tidemark.benchmark.Nodes;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The calls of one node: straight to the groups that it leads, and in batches to the others. */
+/**
+ * The calls of one node: straight to the groups that it leads, and in batches to the others. For
+ * batched log entries, local calls also use the client, which forms the batches.
+ */
 record NodeCalls(int node, int groups, MachineService local, MachineClient others)
     implements Callers.Service {
   @Override
@@ -19,7 +22,7 @@ record NodeCalls(int node, int groups, MachineService local, MachineClient other
   }
 
   private void call(int group, byte[] command, Consumer<Throwable> done) {
-    if (group % Nodes.COUNT == node) {
+    if (group % Nodes.COUNT == node && !local.batchesEntries()) {
       local.run(new Calls(group, false, List.of(command)), sums -> done.accept(sums.thrown()));
     } else {
       others.call(group, command, done);
