@@ -205,7 +205,12 @@ final class ActiveController {
                 .toMove(changes.image(), nowNanos)
                 .forEach(
                     partition -> changes.reelect(partition, PartitionLeaderElection::preferFirst)));
-    attempt(changes, effects, () -> LoadedStandbys.completeReassignments(changes));
+    attempt(
+        changes,
+        effects,
+        () ->
+            LoadedStandbys.beingReassigned(changes.image())
+                .forEach(partition -> changes.reelect(partition, PartitionLeaderElection::elect)));
     attempt(changes, effects, () -> uncleanElections.decide(changes, nowNanos, effects));
     attempt(changes, effects, () -> leaderRebalancer.step(changes, nowNanos));
     append(changes, effects);

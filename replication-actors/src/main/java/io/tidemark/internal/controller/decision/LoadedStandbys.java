@@ -59,13 +59,12 @@ public final class LoadedStandbys {
             .anyMatch(id -> isLoaded(partition, id) || !byBroker.containsKey(id));
   }
 
-  /** Completes the reassignments that were only waiting for their new replicas to load. */
-  public static void completeReassignments(MetadataBatchBuilder changes) {
-    MetadataImage image = changes.image();
-    image.hostings().keySet().stream()
+  /** The partitions whose reassignments may be waiting for their new replicas to load. */
+  public static List<PartitionId> beingReassigned(MetadataImage image) {
+    return image.hostings().keySet().stream()
         .flatMap(topic -> image.partitionsOf(topic).stream())
         .filter(id -> !image.partition(id).removing().isEmpty())
-        .forEach(id -> changes.reelect(id, PartitionLeaderElection::elect));
+        .toList();
   }
 
   /** The partitions whose leaders stay unloaded, for example because they have older code. */

@@ -91,7 +91,7 @@ final class VoterHealing {
       return Optional.of(new VoterChange.Remove(node.lost() ? id : oldVoterId));
     } else if (oldWorks
         && image.nodes().of(oldVoterId).stays()
-        && !VoterRackBalancer.spreadsVoters(predecessor, successor, voters, image)) {
+        && !spreadsVoters(predecessor, successor, voters, image)) {
       changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
     } else if (!node.stays()) {
       // An old voter that is back with a new directory is still listed, and so is no candidate.
@@ -211,6 +211,20 @@ final class VoterHealing {
   private static boolean mayTakeVote(RegisteredBroker broker, MetadataImage image) {
     NodeState node = image.nodes().of(broker.id());
     return broker.eligible() && node.stays() && node.takesVoteOf() == NOBODY;
+  }
+
+  /** Returns whether the successor is running, and would make the racks' voter counts more even. */
+  static boolean spreadsVoters(
+      RegisteredBroker voter, RegisteredBroker successor, List<Voter> voters, MetadataImage image) {
+    return successor.eligible()
+        && votersInRackOf(voter, voters, image) - votersInRackOf(successor, voters, image) >= 2;
+  }
+
+  static long votersInRackOf(RegisteredBroker node, List<Voter> voters, MetadataImage image) {
+    return voters.stream()
+        .map(it -> image.brokers().get(it.id()))
+        .filter(it -> it != null && it.rack().equals(node.rack()))
+        .count();
   }
 
   private static boolean isListed(int id, List<Voter> voters) {

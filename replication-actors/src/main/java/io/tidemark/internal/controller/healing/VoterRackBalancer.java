@@ -61,7 +61,7 @@ final class VoterRackBalancer {
       return Optional.empty();
     }
     Comparator<RegisteredBroker> byVotersInRack =
-        Comparator.comparingLong(it -> votersInRackOf(it, voters, image));
+        Comparator.comparingLong(it -> VoterHealing.votersInRackOf(it, voters, image));
     // The active controller keeps its vote, which saves an election.
     RegisteredBroker voter =
         Collections.max(
@@ -69,23 +69,8 @@ final class VoterRackBalancer {
     return VoterHealing.candidatesWithDiskSpace(voters, image)
         .filter(
             it -> image.nodes().of(it.id()).vote() != Vote.REMOVED && !isInCrashLoop.test(it.id()))
-        .filter(it -> spreadsVoters(voter, it, voters, image))
+        .filter(it -> VoterHealing.spreadsVoters(voter, it, voters, image))
         .min(byVotersInRack)
         .map(successor -> new Move(voter, successor));
-  }
-
-  /** Returns whether the successor is running, and would make the racks' voter counts more even. */
-  static boolean spreadsVoters(
-      RegisteredBroker voter, RegisteredBroker successor, List<Voter> voters, MetadataImage image) {
-    return successor.eligible()
-        && votersInRackOf(voter, voters, image) - votersInRackOf(successor, voters, image) >= 2;
-  }
-
-  private static long votersInRackOf(
-      RegisteredBroker node, List<Voter> voters, MetadataImage image) {
-    return voters.stream()
-        .map(it -> image.brokers().get(it.id()))
-        .filter(it -> it != null && it.rack().equals(node.rack()))
-        .count();
   }
 }
