@@ -7,6 +7,7 @@ import io.tidemark.machine.internal.core.model.MachineCall;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -34,7 +35,7 @@ public final class Effect<E, S, R> {
 
   record Send(ReceiverType<?> type, String id, Command<?, ?> command) implements Action {}
 
-  /** Without a call, it cancels. */
+  /** Without a call, it cancels. The key is empty if the application has not named the call. */
   record ExternalCallAction(String key, @Nullable ExternalCall<?> call) implements Action {}
 
   /** A timer to start, or without a command, to cancel. It has a delay or a time. */
@@ -44,6 +45,9 @@ public final class Effect<E, S, R> {
       Objects.requireNonNull(key, "key");
     }
   }
+
+  /** A list that builders share, so that adding an action copies nothing. */
+  record ActionChain(Action last, @Nullable ActionChain earlier) {}
 
   /** The events and actions that one run of a handler has put into any builder. */
   static final class CreatedParts {
@@ -65,7 +69,11 @@ public final class Effect<E, S, R> {
       if (part instanceof Send it) {
         return "message " + TypeIntrospection.classOf(it.command()).getSimpleName();
       } else if (part instanceof ExternalCallAction it) {
-        return (it.call() == null ? "cancellation of " : "") + "call '%.50s'".formatted(it.key());
+        ExternalCall<?> call = it.call();
+        if (call != null && it.key().isEmpty()) {
+          return "call " + TypeIntrospection.classOf(call).getSimpleName();
+        }
+        return (call == null ? "cancellation of " : "") + "call '%.50s'".formatted(it.key());
       } else if (part instanceof Timer it) {
         return (it.command() == null ? "cancellation of " : "")
             + "timer '%.50s'".formatted(it.key());
@@ -100,10 +108,10 @@ public final class Effect<E, S, R> {
     private static final Duration MAX_DELAY = Duration.ofDays(36_500);
 
     private final List<E> events;
-    private final List<Action> actions;
+    private final @Nullable ActionChain actions;
     private final CreatedParts tally;
 
-    Builder(List<E> events, List<Action> actions, CreatedParts tally) {
+    Builder(List<E> events, @Nullable ActionChain actions, CreatedParts tally) {
       this.tally = tally;
       this.events = events;
       this.actions = actions;
@@ -179,36 +187,51 @@ public final class Effect<E, S, R> {
     /**
      * Makes an external call once this effect is committed. The call's {@linkplain ExternalCalls
      * function} runs at least once, but only one result is accepted and passed to the {@linkplain
-     * MachineType#onResult result handler}, if there is one. External calls may run in any order.
+     * MachineType#onResult result handler}, if there is one. If its {@link RetryPolicy} gives up,
+     * the {@linkplain MachineType#onFailure failure handler} runs instead. External calls may run
+     * in any order.
      *
      * <p>A call that is too large, cannot be serialized or has no registered function fails the
      * whole effect, and nothing is written.
+     */
+    @ApiMayChange
+    public Builder<E, S> call(ExternalCall<?> call) {
+      return with(new ExternalCallAction("", Objects.requireNonNull(call, "call")));
+    }
+
+    /**
+     * Like {@link #call(ExternalCall)}, but names the call so that a later effect can {@linkplain
+     * #cancelCall cancel} or {@linkplain #replaceCall replace} it. The whole effect fails if this
+     * state machine still has a pending call with that key. The call's own result or failure
+     * handler may use the key again.
      *
-     * @param key identifies the call within this state machine, with 1 to 900 characters. A pending
-     *     call with the same key is cancelled as by {@link #cancelCall}. Keys of calls and keys of
-     *     timers do not conflict
-     * @throws IllegalArgumentException if the key is invalid, or this effect already has a call
-     *     with that key
+     * @param key 1 to 900 characters, not starting with {@code #}. Keys of calls and keys of timers
+     *     do not conflict
+     * @throws IllegalArgumentException if the key is invalid
      */
     @ApiMayChange
     public Builder<E, S> call(String key, ExternalCall<?> call) {
       Objects.requireNonNull(call, "call");
-      if (actions.stream()
-          .anyMatch(
-              it -> it instanceof ExternalCallAction o && o.call != null && o.key.equals(key))) {
-        throw new IllegalArgumentException(
-            "this effect has two calls with the key '%.50s', so the first would never run; give each its own key"
-                .formatted(key));
-      }
       return with(new ExternalCallAction(ExternalCallRecords.checked(key), call));
     }
 
     /**
-     * Cancels this state machine's pending external call with the given key, if there is one. Its
-     * result is never delivered, even if it is already parked. However, an attempt may already have
-     * reached the external system, or may still reach it.
+     * {@linkplain #cancelCall Cancels} the pending call with this key, if there is one, and makes a
+     * new call with that key. The cancelled call may never run.
      *
-     * @throws IllegalArgumentException if the key does not have 1 to 900 characters
+     * @throws IllegalArgumentException if the key is invalid
+     */
+    @ApiMayChange
+    public Builder<E, S> replaceCall(String key, ExternalCall<?> call) {
+      return cancelCall(key).call(key, call);
+    }
+
+    /**
+     * Cancels this state machine's pending external call with the given key, if there is one. Its
+     * result or failure is never delivered, even if it is already parked. However, an attempt may
+     * already have reached the external system, or may still reach it.
+     *
+     * @throws IllegalArgumentException if the key is invalid
      */
     @ApiMayChange
     public Builder<E, S> cancelCall(String key) {
@@ -217,9 +240,7 @@ public final class Effect<E, S, R> {
 
     private Builder<E, S> with(Action action) {
       tally.parts.add(action);
-      List<Action> more = new ArrayList<>(actions);
-      more.add(action);
-      return new Builder<>(events, more, tally);
+      return new Builder<>(events, new ActionChain(action, actions), tally);
     }
 
     /**
@@ -230,7 +251,15 @@ public final class Effect<E, S, R> {
      * @param <R> the type of the reply
      */
     public <R> Effect<E, S, R> thenReply(Function<S, R> reply) {
-      return new Effect<>(events, actions, reply);
+      if (actions == null) {
+        return new Effect<>(events, List.of(), reply);
+      }
+      List<Action> inOrder = new ArrayList<>();
+      for (ActionChain it = actions; it != null; it = it.earlier()) {
+        inOrder.add(it.last());
+      }
+      Collections.reverse(inOrder);
+      return new Effect<>(events, inOrder, reply);
     }
   }
 }

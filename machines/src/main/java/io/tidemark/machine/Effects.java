@@ -35,7 +35,7 @@ public final class Effects<E, S> {
   public Effect.Builder<E, S> persistAll(List<? extends E> events) {
     List<E> all = List.copyOf(events);
     tally.parts.addAll(all);
-    return new Effect.Builder<>(all, List.of(), tally);
+    return new Effect.Builder<>(all, null, tally);
   }
 
   /** Begins an effect without events, to which you can add timers, messages and external calls. */

@@ -7,8 +7,8 @@ import akka.annotation.ApiMayChange;
  * to a payment service. The call is plain data that is stored like an event. The function that
  * performs it is registered in {@link ExternalCalls}.
  *
- * <p>Because a call may run more than once, include an idempotency key that the external system can
- * use to detect duplicates, such as the order's ID.
+ * <p>Because a call may run more than once, give the external system an idempotency key with which
+ * it can detect duplicates, such as {@link CallAttempt#callId}.
  *
  * @param <R> the type of the result
  */

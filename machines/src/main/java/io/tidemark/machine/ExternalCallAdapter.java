@@ -3,11 +3,12 @@ package io.tidemark.machine;
 import io.tidemark.machine.internal.MachineTypeLogic.RequestWithReply;
 import io.tidemark.machine.internal.codec.ValueCodec;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
-import io.tidemark.machine.internal.core.model.MachineLogic.CallLimit;
+import io.tidemark.machine.internal.core.call.ExternalCallProgress;
+import io.tidemark.machine.internal.core.call.UnstorableResultException;
+import io.tidemark.machine.internal.core.model.MachineLogic.CallClass;
 import io.tidemark.machine.internal.core.model.MachineLogic.ExternalCallAction;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.ResultCommand;
-import java.lang.ref.WeakReference;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
@@ -22,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Serializes a type's calls to the outside and their results, and runs their functions. */
 final class ExternalCallAdapter {
+  private record Attempt(String callId, long number) implements CallAttempt {}
+
   private final String name;
   private final ValueCodec.Factory codecs;
   private final boolean needsFunctions;
@@ -29,25 +33,31 @@ final class ExternalCallAdapter {
   private final ValueCodec requests;
   private final Map<Class<?>, ValueCodec> replies = new HashMap<>();
 
+  /** The codecs of calls where only handlers run, and no function declares their classes. */
+  private final Map<Class<?>, ValueCodec> undeclared = new ConcurrentHashMap<>();
+
   /**
    * @param calls null where only handlers run. They may then make any call
-   * @param answered the classes that have a result handler
    */
   ExternalCallAdapter(
       String name,
       ValueCodec.Factory codecs,
       @Nullable ExternalCalls calls,
-      Set<Class<?>> answered) {
+      HandlerRegistry<?, ?> handlers) {
     this.name = name;
     this.codecs = codecs;
     this.needsFunctions = calls != null;
     this.functions = calls instanceof ExternalCalls.Chain it ? it.entries : Map.of();
     List<Class<?>> withResults =
-        answered.stream().filter(ExternalCall.class::isAssignableFrom).toList();
+        handlers.results().keySet().stream().filter(ExternalCall.class::isAssignableFrom).toList();
     withResults.forEach(it -> replies.put(it, newReplies(it)));
     this.requests =
         codecs.outsideCalls(
-            Stream.concat(functions.keySet().stream(), withResults.stream()).distinct().toList());
+            Stream.of(functions.keySet(), handlers.results().keySet(), handlers.failures().keySet())
+                .flatMap(Set::stream)
+                .filter(ExternalCall.class::isAssignableFrom)
+                .distinct()
+                .toList());
   }
 
   ExternalCallAction encode(String key, @Nullable ExternalCall<?> call) {
@@ -58,7 +68,10 @@ final class ExternalCallAdapter {
     if (needsFunctions) {
       entryOf(call);
     }
-    ValueCodec codec = needsFunctions ? requests : codecs.outsideCalls(List.of(type));
+    ValueCodec codec =
+        needsFunctions
+            ? requests
+            : undeclared.computeIfAbsent(type, it -> codecs.outsideCalls(List.of(it)));
     return new ExternalCallAction(key, codec.encode(call), replies.containsKey(type));
   }
 
@@ -68,40 +81,52 @@ final class ExternalCallAdapter {
 
   RequestWithReply decode(ResultCommand result) {
     Object call = decode(result.request());
-    return new RequestWithReply(call, repliesTo(call).decode(result.reply()));
+    return new RequestWithReply(
+        call, result.isFailure() ? result.failure() : repliesTo(call).decode(result.reply()));
   }
 
-  CallLimit limitOf(Payload request) {
+  CallClass callClassOf(Payload request) {
     Object call = decode(request);
-    return new CallLimit(TypeIntrospection.classOf(call).getName(), entryOf(call).maxRunning());
+    return new CallClass(TypeIntrospection.classOf(call).getName(), entryOf(call).policy().values);
   }
 
-  Runnable attempt(ExternalCallAction stored, BiConsumer<Payload, Throwable> outcome) {
+  Runnable attempt(
+      ExternalCallAction stored,
+      ExternalCallProgress progress,
+      BiConsumer<Payload, Throwable> outcome) {
     Object call = decode(stored.request());
     ValueCodec codec = stored.wantsResult() ? repliesTo(call) : null;
     CompletionStage<?> stage =
         Objects.requireNonNull(
-            entryOf(call).function().apply(call), "the function of a call returned no stage");
+            entryOf(call)
+                .function()
+                .apply(call, new Attempt(progress.id().toString(), progress.failedAttempts() + 1)),
+            "the function of a call returned no stage");
     stage
-        .thenApply(reply -> codec == null ? Payload.NONE : codec.encode(reply))
+        .thenApply(reply -> codec == null ? Payload.NONE : encodeResult(codec, reply))
         .whenComplete(
             (reply, e) ->
                 outcome.accept(
                     reply,
                     e instanceof CompletionException && e.getCause() != null ? e.getCause() : e));
-    // A stage that nobody can complete must not keep its call in the heap.
-    var open = new WeakReference<>(stage);
-    return () -> cancel(open.get());
+    return () -> cancel(stage);
   }
 
-  /** A stage may refuse it. */
-  private static void cancel(@Nullable CompletionStage<?> stage) {
+  private static Payload encodeResult(ValueCodec codec, Object reply) {
+    try {
+      return codec.encode(reply);
+    } catch (Throwable e) {
+      throw new UnstorableResultException(e);
+    }
+  }
+
+  private static void cancel(CompletionStage<?> stage) {
     try {
       if (stage instanceof Future<?> it) {
         it.cancel(true);
       }
     } catch (RuntimeException refused) {
-      // Its call is retried anyway.
+      // A stage need not support cancellation. Its outcome is ignored either way.
     }
   }
 

@@ -4,6 +4,7 @@ import akka.annotation.ApiMayChange;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
@@ -15,19 +16,16 @@ import java.util.function.Function;
  * }</pre>
  *
  * <p>A function runs on the leader's node after the effect is committed, on a different thread from
- * the handlers. It is retried if it throws, returns a failed stage, or has no result after 30
- * seconds. The backoff grows from about a second to a minute, and retries never end. Therefore,
- * return a permanent refusal as an ordinary result, and use a timer if you need a deadline.
+ * the handlers. An attempt fails if the function throws, returns a failed stage or times out. The
+ * class's {@link RetryPolicy} then decides whether the call is retried, or the state machine's
+ * {@linkplain MachineType#onFailure failure handler} runs.
  *
- * <p>A result that arrives after the 30 seconds is still accepted. To bound memory, the oldest
- * overdue stage of a call class is cancelled once there are eight times as many as the class's
- * concurrency limit. A function that blocks counts against that limit until it returns. While
- * overdue functions block half of the limit, their calls are not retried.
+ * <p>A function that blocks is not interrupted at its timeout. It counts against the concurrency
+ * limit until it returns, and meanwhile further attempts of the same call on that node fail without
+ * running.
  */
 @ApiMayChange
 public sealed interface ExternalCalls {
-  /** The default limit on concurrent attempts, per call class, state machine type and node. */
-  int DEFAULT_MAX_RUNNING = 64;
 
   /** Returns a chain without functions, for a type that makes no external calls. */
   static Chain none() {
@@ -40,21 +38,40 @@ public sealed interface ExternalCalls {
     return none().on(type, function);
   }
 
+  /** Returns a chain with one function, as described in {@link Chain#on(Class, BiFunction)}. */
+  static <R, C extends ExternalCall<R>> Chain on(
+      Class<C> type, BiFunction<? super C, CallAttempt, ? extends CompletionStage<R>> function) {
+    return none().on(type, function);
+  }
+
   /**
-   * Returns a chain with one function and its concurrency limit, as described in {@link
-   * Chain#on(Class, int, Function)}.
+   * Returns a chain with one function, as described in {@link Chain#on(Class, RetryPolicy,
+   * Function)}.
    */
   static <R, C extends ExternalCall<R>> Chain on(
-      Class<C> type, int maxRunning, Function<? super C, ? extends CompletionStage<R>> function) {
-    return none().on(type, maxRunning, function);
+      Class<C> type,
+      RetryPolicy policy,
+      Function<? super C, ? extends CompletionStage<R>> function) {
+    return none().on(type, policy, function);
+  }
+
+  /**
+   * Returns a chain with one function, as described in {@link Chain#on(Class, RetryPolicy,
+   * BiFunction)}.
+   */
+  static <R, C extends ExternalCall<R>> Chain on(
+      Class<C> type,
+      RetryPolicy policy,
+      BiFunction<? super C, CallAttempt, ? extends CompletionStage<R>> function) {
+    return none().on(type, policy, function);
   }
 
   /** An immutable set of functions. Each method returns a new chain with one more function. */
   final class Chain implements ExternalCalls {
     private static final Chain EMPTY = new Chain(Map.of());
-    private static final int MAX_RUNNING = 10_000;
 
-    record Entry(int maxRunning, Function<Object, CompletionStage<?>> function) {}
+    record Entry(
+        RetryPolicy policy, BiFunction<Object, CallAttempt, CompletionStage<?>> function) {}
 
     final Map<Class<?>, Entry> entries;
 
@@ -63,8 +80,8 @@ public sealed interface ExternalCalls {
     }
 
     /**
-     * Adds the function for a class of calls, with the concurrency limit {@link
-     * #DEFAULT_MAX_RUNNING}.
+     * Adds the function for a class of calls, with the {@linkplain RetryPolicy#defaults default
+     * retry policy}.
      *
      * @param type a concrete class, or a sealed interface that stands for all its implementations
      * @param function performs one attempt and returns its result
@@ -73,27 +90,36 @@ public sealed interface ExternalCalls {
      */
     public <R, C extends ExternalCall<R>> Chain on(
         Class<C> type, Function<? super C, ? extends CompletionStage<R>> function) {
-      return on(type, DEFAULT_MAX_RUNNING, function);
+      return on(type, RetryPolicy.defaults(), function);
     }
 
     /**
-     * Like {@link #on(Class, Function)}, but with a specific concurrency limit.
-     *
-     * @param maxRunning how many attempts of each class may run at once on one node, from 1 to
-     *     10,000. Further calls of that class wait, without delaying other classes
-     * @throws IllegalArgumentException also if the limit is out of range
+     * Like {@link #on(Class, Function)}, for a function that needs the call's ID or the attempt's
+     * number.
      */
     public <R, C extends ExternalCall<R>> Chain on(
-        Class<C> type, int maxRunning, Function<? super C, ? extends CompletionStage<R>> function) {
+        Class<C> type, BiFunction<? super C, CallAttempt, ? extends CompletionStage<R>> function) {
+      return on(type, RetryPolicy.defaults(), function);
+    }
+
+    /** Like {@link #on(Class, Function)}, with a specific retry policy. */
+    public <R, C extends ExternalCall<R>> Chain on(
+        Class<C> type,
+        RetryPolicy policy,
+        Function<? super C, ? extends CompletionStage<R>> function) {
       Objects.requireNonNull(function, "function");
-      if (maxRunning < 1 || maxRunning > MAX_RUNNING) {
-        throw new IllegalArgumentException(
-            "call %s: maxRunning = %s; allowed: 1 to %s"
-                .formatted(type.getSimpleName(), maxRunning, MAX_RUNNING));
-      }
-      return new Chain(
-          HandlerRegistry.plus(
-              entries, type, new Entry(maxRunning, it -> function.apply(type.cast(it)))));
+      return on(type, policy, (C call, CallAttempt attempt) -> function.apply(call));
+    }
+
+    /** Like {@link #on(Class, BiFunction)}, with a specific retry policy. */
+    public <R, C extends ExternalCall<R>> Chain on(
+        Class<C> type,
+        RetryPolicy policy,
+        BiFunction<? super C, CallAttempt, ? extends CompletionStage<R>> function) {
+      Objects.requireNonNull(policy, "policy");
+      Objects.requireNonNull(function, "function");
+      Entry entry = new Entry(policy, (call, attempt) -> function.apply(type.cast(call), attempt));
+      return new Chain(HandlerRegistry.plus(entries, type, entry));
     }
   }
 }

@@ -17,38 +17,54 @@ record HandlerRegistry<E, S>(
     Map<Class<?>, BiFunction<S, Object, ?>> queries,
     Map<Class<?>, BiFunction<S, Object, S>> events,
     Map<Class<?>, ResultHandler<E, S, Object, Object>> results,
+    Map<Class<?>, ResultHandler<E, S, Object, RequestFailure>> failures,
     Map<String, Predicate<? super S>> lists,
     SchemaHistory changes) {
 
   static <E, S> HandlerRegistry<E, S> none() {
     return new HandlerRegistry<>(
-        Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), SchemaHistory.NONE);
+        Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), SchemaHistory.NONE);
   }
 
   <R, C> HandlerRegistry<E, S> onCommand(Class<C> type, CommandHandler<E, S, C, R> handler) {
     CommandHandler<E, S, Object, R> any =
         (state, it, to) -> handler.apply(state, type.cast(it), to);
     return new HandlerRegistry<>(
-        plus(commands, type, any), queries, events, results, lists, changes);
+        plus(commands, type, any), queries, events, results, failures, lists, changes);
   }
 
   <Q> HandlerRegistry<E, S> onQuery(Class<Q> type, BiFunction<S, Q, ?> handler) {
     BiFunction<S, Object, ?> any = (state, it) -> handler.apply(state, type.cast(it));
     return new HandlerRegistry<>(
-        commands, plus(queries, type, any), events, results, lists, changes);
+        commands, plus(queries, type, any), events, results, failures, lists, changes);
   }
 
   <T> HandlerRegistry<E, S> onEvent(Class<T> type, BiFunction<S, T, S> handler) {
     BiFunction<S, Object, S> any = (state, it) -> handler.apply(state, type.cast(it));
     return new HandlerRegistry<>(
-        commands, queries, plus(events, type, any), results, lists, changes);
+        commands, queries, plus(events, type, any), results, failures, lists, changes);
   }
 
   @SuppressWarnings("unchecked") // It gets only this class, and the result that the class declares.
   HandlerRegistry<E, S> onResult(Class<?> type, ResultHandler<E, S, ?, ?> handler) {
     var any = (ResultHandler<E, S, Object, Object>) handler;
     return new HandlerRegistry<>(
-        commands, queries, events, plus(results, type, any), lists, changes);
+        commands, queries, events, plus(results, type, any), failures, lists, changes);
+  }
+
+  <C> HandlerRegistry<E, S> onFailure(
+      Class<C> type, ResultHandler<E, S, C, RequestFailure> handler) {
+    ResultHandler<E, S, Object, RequestFailure> any =
+        (state, request, failure, effects) ->
+            handler.apply(state, type.cast(request), failure, effects);
+    return new HandlerRegistry<>(
+        commands, queries, events, results, plus(failures, type, any), lists, changes);
+  }
+
+  /** Returns whether a handler waits for the result or the failure of this request. */
+  boolean awaits(Object request) {
+    Class<?> type = TypeIntrospection.classOf(request);
+    return results.containsKey(type) || failures.containsKey(type);
   }
 
   HandlerRegistry<E, S> withList(String name, Predicate<? super S> condition) {
@@ -57,11 +73,12 @@ record HandlerRegistry<E, S>(
       throw new IllegalArgumentException(
           "the list '%s' is declared twice; keep one".formatted(name));
     }
-    return new HandlerRegistry<>(commands, queries, events, results, Map.copyOf(all), changes);
+    return new HandlerRegistry<>(
+        commands, queries, events, results, failures, Map.copyOf(all), changes);
   }
 
   HandlerRegistry<E, S> with(SchemaHistory schema) {
-    return new HandlerRegistry<>(commands, queries, events, results, lists, schema);
+    return new HandlerRegistry<>(commands, queries, events, results, failures, lists, schema);
   }
 
   /**

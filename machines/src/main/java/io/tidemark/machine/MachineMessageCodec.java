@@ -3,10 +3,13 @@ package io.tidemark.machine;
 import io.tidemark.machine.internal.CodecContext;
 import io.tidemark.machine.internal.MachineTypeLogic;
 import io.tidemark.machine.internal.MachineTypeLogic.RequestWithReply;
+import io.tidemark.machine.internal.codec.ValueCodec;
 import io.tidemark.machine.internal.core.model.MachineLogic.Message;
 import io.tidemark.machine.internal.core.model.ResultCommand;
 import io.tidemark.machine.internal.core.model.UnreadablePayloadException;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -19,7 +22,14 @@ final class MachineMessageCodec {
   /** Receivers that had not started on this node at their first message. */
   private final Map<String, MachineTypeLogic<?>> unstarted = new ConcurrentHashMap<>();
 
-  MachineMessageCodec(CodecContext codec) {
+  private final ValueCodec.Factory senderCodecs;
+  private final List<Class<?>> withFailureHandler;
+
+  MachineMessageCodec(
+      CodecContext codec, ValueCodec.Factory senderCodecs, Set<Class<?>> withFailureHandler) {
+    this.senderCodecs = senderCodecs;
+    this.withFailureHandler =
+        withFailureHandler.stream().filter(Command.class::isAssignableFrom).toList();
     this.codec = codec;
   }
 
@@ -35,6 +45,14 @@ final class MachineMessageCodec {
   RequestWithReply decode(ResultCommand result) {
     MachineTypeLogic<?> from =
         codec.started().getOrDefault(result.source(), unstarted.get(result.source()));
+    if (result.isFailure()) {
+      // A message may have failed because the receiving type is gone, and with it its codecs.
+      Object request =
+          from == null
+              ? senderCodecs.calls(withFailureHandler).decode(result.request())
+              : from.decodeCall(result.request());
+      return new RequestWithReply(request, result.failure());
+    }
     if (from == null) {
       throw new UnreadablePayloadException(
           "a result comes from machine type '%s', which has not started on this node; start it with Machines.init"

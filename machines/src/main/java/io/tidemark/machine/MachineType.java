@@ -128,6 +128,23 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /**
+   * Adds the handler that runs instead of the result handler when a request will never have a
+   * result. For an external call, that happens when its {@link RetryPolicy} gives up, its result
+   * cannot be stored, or an operator discards it. A message fails only when an operator discards
+   * it. A call that the state machine cancels runs neither handler.
+   *
+   * <p>Without this handler, the failed work stays {@linkplain ParkedWork parked} until an operator
+   * resolves it or a release with the handler is deployed.
+   *
+   * @param <C> the type of the command or the call
+   */
+  @ApiMayChange
+  public <C extends Request<?>> MachineType<E, S> onFailure(
+      Class<C> type, ResultHandler<E, S, C, RequestFailure> handler) {
+    return with(handlers.onFailure(type, handler));
+  }
+
+  /**
    * Adds the handler for a class of queries. The handler may run on any replica and sees only
    * committed state. If it throws, only that query fails.
    *

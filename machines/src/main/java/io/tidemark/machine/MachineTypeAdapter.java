@@ -7,6 +7,8 @@ import io.tidemark.machine.internal.codec.ValueCodec;
 import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
 import io.tidemark.machine.internal.codec.schema.StructuralEquality;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import io.tidemark.machine.internal.core.call.ExternalCallProgress;
+import io.tidemark.machine.internal.core.call.StoredFailure;
 import io.tidemark.machine.internal.core.model.MachineSettings;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.ResultCommand;
@@ -17,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -25,6 +28,23 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs the handlers of a type on serialized messages. */
 final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
+  private record Failure(
+      Reason reason,
+      String message,
+      Optional<String> exceptionClass,
+      long attempts,
+      Optional<String> callId)
+      implements RequestFailure {
+    Failure(StoredFailure stored) {
+      this(
+          Reason.valueOf(stored.kind().name()),
+          stored.message(),
+          Optional.of(stored.exceptionClass()).filter(it -> !it.isEmpty()),
+          stored.attempts(),
+          Optional.of(stored.callId()).filter(it -> !it.isEmpty()));
+    }
+  }
+
   private final String name;
   private final S empty;
   private final HandlerRegistry<E, S> handlers;
@@ -65,8 +85,8 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
     this.calls = codecs.calls(replies.keySet());
     this.events = codecs.events(handlers.events().keySet());
     this.states = new StateCodec(codecs, empty);
-    this.messages = new MachineMessageCodec(codec);
-    this.outside = new ExternalCallAdapter(name, codecs, functions, handlers.results().keySet());
+    this.messages = new MachineMessageCodec(codec, codecs, handlers.failures().keySet());
+    this.outside = new ExternalCallAdapter(name, codecs, functions, handlers);
     this.formerEmpty = handlers.changes().ofKind(SchemaChangeStep.EmptyState.class);
     snapshot(empty);
   }
@@ -134,8 +154,25 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
         result.source().equals(ResultCommand.OUTSIDE)
             ? outside.decode(result)
             : messages.decode(result);
-    find(handlers.results(), "Result", it.request());
+    handlerOf(it);
     return it;
+  }
+
+  private ResultHandler<E, S, Object, Object> handlerOf(RequestWithReply result) {
+    Object sent = result.request();
+    if (result.reply() instanceof StoredFailure failure) {
+      var handler = find(handlers.failures(), "Failure", sent);
+      return (state, request, reply, effects) ->
+          handler.apply(state, request, new Failure(failure), effects);
+    }
+    // A message is also answered if its sender handles only its failure.
+    if (sent instanceof Command && handlers.awaits(sent)) {
+      return handlers
+          .results()
+          .getOrDefault(
+              TypeIntrospection.classOf(sent), (state, request, reply, effects) -> effects.none());
+    }
+    return find(handlers.results(), "Result", sent);
   }
 
   @Override
@@ -144,13 +181,16 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   }
 
   @Override
-  public CallLimit limitOf(Payload request) {
-    return outside.limitOf(request);
+  public CallClass callClassOf(Payload request) {
+    return outside.callClassOf(request);
   }
 
   @Override
-  public Runnable attempt(ExternalCallAction call, BiConsumer<Payload, Throwable> outcome) {
-    return outside.attempt(call, outcome);
+  public Runnable attempt(
+      ExternalCallAction call,
+      ExternalCallProgress progress,
+      BiConsumer<Payload, Throwable> outcome) {
+    return outside.attempt(call, progress, outcome);
   }
 
   @Override
@@ -174,7 +214,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
     Effects<E, S> effects = new Effects<>(context);
     if (message instanceof RequestWithReply it) {
       Effect<E, S, Payload> effect =
-          find(handlers.results(), "Result", it.request())
+          handlerOf(it)
               .apply(state, it.request(), it.reply(), effects)
               .thenReply(after -> Payload.NONE);
       effects.tally.requireAllIn(effect);
@@ -211,9 +251,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
         Payload command = later == null ? null : encodeCall(later);
         all.timers().add(new Timer(it.key(), command, it.delayMs(), it.atMs()));
       } else if (action instanceof Effect.Send it) {
-        boolean wantsResult =
-            handlers.results().containsKey(TypeIntrospection.classOf(it.command()));
-        all.messages().add(messages.encode(it, wantsResult));
+        all.messages().add(messages.encode(it, handlers.awaits(it.command())));
       } else if (action instanceof Effect.ExternalCallAction it) {
         all.calls().add(outside.encode(it.key(), it.call()));
       } else {

@@ -22,6 +22,7 @@ import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.machine.internal.CodecContext;
 import io.tidemark.machine.internal.ExternalCallExecutor;
+import io.tidemark.machine.internal.ExternalCallShutdown;
 import io.tidemark.machine.internal.ExternalSessions;
 import io.tidemark.machine.internal.MachineTypeLogic;
 import io.tidemark.machine.internal.RunningTimersFile;
@@ -230,6 +231,9 @@ public final class Machines implements Extension {
         declared,
         ApplicationDispatcher.ID,
         host -> new MachineHost<>(logic, host, UUID.randomUUID(), attempts));
+    if (!calls.equals(ExternalCalls.none())) {
+      new ExternalCallShutdown(system, type.name(), attempts).register();
+    }
     codec.started().put(type.name(), logic);
     return new MachineSet<>(system, logic, clients.apply(type.topic()), declared, timeout);
   }

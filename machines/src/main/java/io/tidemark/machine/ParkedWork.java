@@ -24,8 +24,9 @@ import java.util.function.IntUnaryOperator;
  * <p>When a timer, a received message, an external call or a result handler fails, there is no
  * caller to report the failure to. Tidemark therefore <em>parks</em> the work: it stays in the log,
  * and the leader retries it with a backoff that grows from a second to a minute. A new leader
- * retries it immediately. The work remains until it succeeds, its state machine cancels or replaces
- * it, or you discard it.
+ * retries it immediately. External calls follow their {@link RetryPolicy} instead, under every
+ * leader. The work remains until it succeeds, its state machine cancels or replaces it, or you
+ * discard it.
  *
  * <p>This class is thread-safe. Its stages fail with a {@link MachineException}, for example when a
  * partition does not answer within {@code tidemark.client.api-timeout}.
@@ -63,7 +64,8 @@ public final class ParkedWork {
 
   /**
    * Discards this type's pending messages and results that are addressed to a type that was removed
-   * or never started. The senders receive no results.
+   * or never started. A sender that awaits a result gets a {@linkplain MachineType#onFailure
+   * failure} instead.
    *
    * <p>The stage fails if the receiving type exists. After any other failure, only some messages
    * may have been discarded, and it is safe to call this method again.
@@ -91,6 +93,10 @@ public final class ParkedWork {
         .thenCompose(
             reply -> {
               found.add(reply);
+              if (operation == MachineOperation.DISCARD_MESSAGES && reply.bytes().hasRemaining()) {
+                // The partition has more messages than one request can discard.
+                return callEach(operation, key, partition, found);
+              }
               return partition + 1 < partitions.get()
                   ? callEach(operation, key, partition + 1, found)
                   : CompletableFuture.completedFuture(found);
@@ -109,8 +115,9 @@ public final class ParkedWork {
   }
 
   /**
-   * Permanently removes a parked item, so that it is not attempted again. If it is a message or an
-   * external call, no state machine receives its result.
+   * Permanently removes a parked item, so that it is not attempted again. A state machine that
+   * awaits the item's result gets a {@linkplain MachineType#onFailure failure} instead. If it has
+   * no handler for that failure, the failure is parked in turn, and can be discarded as well.
    *
    * @param key the item's {@link ParkedWorkItem#key}
    * @return false if the state machine has no such item, or the item has not failed on the current

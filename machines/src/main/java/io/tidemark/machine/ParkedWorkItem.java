@@ -21,7 +21,10 @@ public interface ParkedWorkItem {
   /** Returns the type name under which the failing command is stored. */
   String command();
 
-  /** Returns how often the work has failed on the current leader, which is at least once. */
+  /**
+   * Returns how often the work has failed on the current leader, which is at least once. The
+   * attempts of an external call are counted across leaders.
+   */
   long attempts();
 
   /** Returns a human-readable description of the latest failure. */

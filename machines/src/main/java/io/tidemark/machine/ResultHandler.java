@@ -4,7 +4,7 @@ import akka.annotation.ApiMayChange;
 
 /**
  * Decides how a state machine reacts to the result of a message or an external call that it has
- * sent.
+ * sent. For {@link MachineType#onFailure}, the result is a {@link RequestFailure}.
  *
  * <p>Like a {@link CommandHandler}, it must have no side effects. If it throws, the result is
  * {@linkplain ParkedWork parked} and the handler is retried, but the request does not run again.

@@ -13,7 +13,7 @@ import scala.reflect.ClassTag
  * This class is immutable. See `io.tidemark.machine.ExternalCalls` for the full contract.
  *
  * {{{
- * machines.init(Order, ExternalCalls.on[Charge](payments.charge).on[Annul](payments.annul, maxRunning = 8))
+ * machines.init(Order, ExternalCalls.on[Charge](payments.charge).on[Annul](payments.annul, RetryPolicy.defaults.withConcurrency(8)))
  * }}}
  */
 @ApiMayChange
@@ -39,23 +39,30 @@ object ExternalCalls {
   implicit def toJava(calls: ExternalCalls): machine.ExternalCalls = calls.asJava
 
   /**
-   * The intermediate result of `on[C]`. Apply it to the function, and optionally to a limit on
-   * concurrent calls.
+   * The intermediate result of `on[C]`. Apply it to the function, and optionally to a retry
+   * policy. A `Future` cannot be cancelled, so its work continues after a timeout.
    */
   final class On[C] private[ExternalCalls] (before: machine.ExternalCalls.Chain) {
-    def apply[A, R](function: C => Future[A], maxRunning: Int = machine.ExternalCalls.DEFAULT_MAX_RUNNING)(
+    def apply[A, R](function: C => Future[A], policy: RetryPolicy = RetryPolicy.defaults)(
+        implicit tag: ClassTag[C],
+        isCall: C <:< ExternalCall[R],
+        resultFits: A <:< R): ExternalCalls =
+      withAttempt[A, R]((call, _) => function(call), policy)(tag, isCall, resultFits)
+
+    /** Accepts a function that also needs the call's ID or the attempt's number. */
+    def withAttempt[A, R](function: (C, CallAttempt) => Future[A], policy: RetryPolicy = RetryPolicy.defaults)(
         implicit tag: ClassTag[C],
         isCall: C <:< ExternalCall[R],
         resultFits: A <:< R): ExternalCalls = {
-      val any: java.util.function.Function[ExternalCall[R], CompletionStage[R]] = { call =>
+      val any: java.util.function.BiFunction[ExternalCall[R], CallAttempt, CompletionStage[R]] = { (call, attempt) =>
         // The standard converter would run each callback in the common pool.
         val stage = new CompletableFuture[R]
-        function(call.asInstanceOf[C])
+        function(call.asInstanceOf[C], attempt)
           .onComplete(_.fold(stage.completeExceptionally, it => stage.complete(resultFits(it))))(ExecutionContext.parasitic)
         stage
       }
       val cases = ScalaTypes.casesOf(tag.runtimeClass).map(_.asInstanceOf[Class[ExternalCall[R]]])
-      new ExternalCalls(cases.foldLeft(before)(_.on[R, ExternalCall[R]](_, maxRunning, any)))
+      new ExternalCalls(cases.foldLeft(before)(_.on[R, ExternalCall[R]](_, policy, any)))
     }
   }
 }

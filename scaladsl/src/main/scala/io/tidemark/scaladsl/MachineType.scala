@@ -43,6 +43,17 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
   @ApiMayChange
   def onResult[C]: MachineType.OnResult[E, S, C] = new MachineType.OnResult(this)
 
+  /**
+   * Adds the handler that runs when a message or an external call will never have a result. The
+   * handler has the form `(state, request, failure, effect) => ...`.
+   */
+  @ApiMayChange
+  def onFailure[C <: machine.Request[_]: ClassTag](
+      handler: (S, C, RequestFailure, Effects[E, S]) => EffectBuilder[E, S]): MachineType[E, S] = {
+    val any: machine.ResultHandler[E, S, C, RequestFailure] = handler(_, _, _, _)
+    forEachCase[C, C](_.onFailure[C](_, any))
+  }
+
   /** Adds the handler of a query. Its answer must fit the type in `Query[S, R]`. */
   def onQuery[Q]: OnQuery[Q] = new OnQuery[Q]
 

@@ -23,6 +23,9 @@ package object scaladsl {
   type Command[S, R] = machine.Command[S, R]
   type Query[S, R] = machine.Query[S, R]
   type ExternalCall[R] = machine.ExternalCall[R]
+  type CallAttempt = machine.CallAttempt
+  type RequestFailure = machine.RequestFailure
+  type RetryPolicy = machine.RetryPolicy
   type EffectBuilder[E, S] = machine.Effect.Builder[E, S]
   type Effect[E, S, R] = machine.Effect[E, S, R]
   type Effects[E, S] = machine.Effects[E, S]
@@ -143,5 +146,10 @@ package object scaladsl {
       client.Subscriptions.assignmentFromEarliest(partitions: _*)
     def assignmentFromLatest(partitions: TopicPartition*): Subscription =
       client.Subscriptions.assignmentFromLatest(partitions: _*)
+  }
+
+  /** The starting point for a retry policy, as in `RetryPolicy.defaults.withMaxAttempts(5)`. */
+  object RetryPolicy {
+    def defaults: machine.RetryPolicy = machine.RetryPolicy.defaults()
   }
 }

@@ -20,18 +20,18 @@ object MessagesAndCallsTest {
 
   /** The receiver gets the charged amount, and the giver a hundredth of it. */
   val Wallet: MachineType[Added, Long] = MachineType[Added, Long]("wallet", 0)
-    .onCommand[Give] { (_, it, effect) => effect.none.call("card", Charge(it.to, it.card)).thenReply(_ => Done) }
+    .onCommand[Give] { (_, it, effect) => effect.none.call(Charge(it.to, it.card)).thenReply(_ => Done) }
     .onResult[Charge] { (_, it, charged, effect) =>
       charged.fold(effect.none)(cents => effect.none.send(Wallet, it.to, Credit(cents)))
     }
     .onCommand[Credit] { (_, it, effect) => effect.persist(Added(it.cents)).thenReply(_ => it.cents / 100) }
-    .onResult[Credit] { (_, _, bonus, effect) => effect.persist(Added(bonus)).call("mail", Thank) }
+    .onResult[Credit] { (_, _, bonus, effect) => effect.persist(Added(bonus)).call(Thank) }
     .onEvent[Added] { (sum, added) => sum + added.cents }
     .withList("rich")(_ >= 100)
 
   val Bank: ExternalCalls = ExternalCalls
     .on[Charge](it => Future.successful(Option.when(it.card == "good")(500L)))
-    .on[Thank.type](_ => Future.successful(Done), maxRunning = 1)
+    .on[Thank.type](_ => Future.successful(Done), RetryPolicy.defaults.withConcurrency(1))
 }
 
 class MessagesAndCallsTest {
@@ -48,6 +48,24 @@ class MessagesAndCallsTest {
     assertTrue(kit.settle())
     assertEquals(Map("ann" -> 5L, "bob" -> 500L), kit.states(Wallet).asScala.filter(_._2 > 0))
     assertEquals(Seq("bob"), kit.list(Wallet, "rich").asScala)
+  }
+
+  @Test def the_failure_handler_runs_after_the_last_attempt(): Unit = {
+    val wallet = Wallet.onFailure[Charge]((_, _, failure, effect) => effect.persist(Added(-failure.attempts)))
+    var numbers = Vector.empty[Long]
+    val closedBank = ExternalCalls.on[Charge].withAttempt(
+      { (_, attempt) =>
+        numbers :+= attempt.number
+        Future.failed[Option[Long]](new IllegalStateException("closed"))
+      },
+      RetryPolicy.defaults.withMaxAttempts(3).withTimeout(5.seconds))
+    val kit = MachineTestKit.of(wallet).withExternalCalls(closedBank)
+
+    kit.tell(wallet, "ann", Give("bob", "good"))
+    kit.advance(1.minute)
+
+    assertEquals(Vector(1L, 2L, 3L), numbers)
+    assertEquals(-3L, kit.state(wallet, "ann"))
   }
 
   @Test def the_kit_simulates_scala_types(): Unit =

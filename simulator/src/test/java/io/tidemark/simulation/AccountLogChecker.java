@@ -71,8 +71,10 @@ public final class AccountLogChecker {
       balances.merge(event.account(), (long) event.verb().amount, Long::sum);
       unwritten += event.verb().messages;
     } else if (SimMachines.isMessage(record)) {
-      pending.add(MessageEnvelope.read(record.value()));
-      unwritten--;
+      MessageEnvelope sent = MessageEnvelope.read(record.value());
+      pending.add(sent);
+      // A failure is sent by an operator's discard, and not by an event.
+      unwritten -= AccountPosting.of(sent.payload()).verb() == AccountPosting.Verb.BOUNCED ? 0 : 1;
     } else if (entry != null && entry.id().isEmpty()) {
       int version = SimMachines.listVersionOf(record);
       filled.compute(entry.list(), (list, old) -> version > 0 ? version : null);

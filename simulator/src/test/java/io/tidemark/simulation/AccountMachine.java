@@ -2,6 +2,8 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
+import io.tidemark.machine.internal.core.call.ExternalCallProgress;
 import io.tidemark.machine.internal.core.model.MachineLogic;
 import io.tidemark.machine.internal.core.model.MachineSettings;
 import io.tidemark.machine.internal.core.model.Payload;
@@ -25,6 +27,8 @@ public record AccountMachine(String name, MachineSettings settings, SimulatedNod
     implements MachineLogic<Long> {
   static final List<String> TYPES = List.of("cash", "savings");
   public static final List<String> IDS = List.of("c0", "c1", "c2", "s0", "s1");
+
+  static final int MAX_CHARGE_ATTEMPTS = 2;
 
   static String typeOf(String id) {
     return TYPES.get(id.startsWith("c") ? 0 : 1);
@@ -89,29 +93,47 @@ public record AccountMachine(String name, MachineSettings settings, SimulatedNod
       return List.of(new Timer(it.other(), it.then(Verb.ANNUL).payload(), it.deadlineMs(), -1));
     }
     return switch (it.verb()) {
-      case CHARGE, CHARGED, CANCEL -> List.of(new Timer(it.other(), null, -1, -1));
+      case CHARGE, CHARGED, DECLINED, CANCEL -> List.of(new Timer(it.other(), null, -1, -1));
       default -> List.of();
     };
   }
 
   private static List<ExternalCallAction> callsOf(AccountPosting it) {
+    if (it.verb() == Verb.CHARGE && it.isKeyless()) {
+      return List.of(new ExternalCallAction("", it.payload(), true));
+    }
     return switch (it.verb()) {
       case CHARGE, ANNUL ->
-          List.of(new ExternalCallAction(it.other(), it.payload(), it.verb() == Verb.CHARGE));
+          List.of(
+              new ExternalCallAction(it.other(), null, false),
+              new ExternalCallAction(it.other(), it.payload(), it.verb() == Verb.CHARGE));
       case CANCEL -> List.of(new ExternalCallAction(it.other(), null, false));
       default -> List.of();
     };
   }
 
   @Override
-  public CallLimit limitOf(Payload request) {
-    return new CallLimit(request.type(), 2);
+  public CallClass callClassOf(Payload request) {
+    ExternalCallPolicy policy =
+        ExternalCallPolicy.DEFAULT.withConcurrency(2).withBackoffMs(200, 2_000);
+    boolean mayGiveUp = request.type().equals(Verb.CHARGE.name());
+    return new CallClass(
+        request.type(),
+        mayGiveUp
+            ? policy
+                .withMaxAttempts(MAX_CHARGE_ATTEMPTS)
+                .withNonRetryable(IllegalArgumentException.class)
+            : policy);
   }
 
   @Override
-  public Runnable attempt(ExternalCallAction call, BiConsumer<Payload, Throwable> outcome) {
+  public Runnable attempt(
+      ExternalCallAction call,
+      ExternalCallProgress progress,
+      BiConsumer<Payload, Throwable> outcome) {
     AccountPosting it = AccountPosting.of(call.request());
-    node.sim.transfers.attempt(node, it, node.sim.rules.outcomeOf(node, it, outcome));
+    node.sim.transfers.attempt(
+        node, it, progress.id(), node.sim.rules.outcomeOf(node, it, outcome));
     return () -> {};
   }
 

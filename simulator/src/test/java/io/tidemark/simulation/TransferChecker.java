@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -34,17 +35,23 @@ public final class TransferChecker implements Workload {
   public static final String COVERAGE =
       "posting-RECEIPT posting-CHARGED posting-ANNUL posting-CANCEL poison-CREDIT poison-RECEIPT"
           + " poison-CHARGED poison-ANNUL message-parked message-discarded account-deleted"
+          + " posting-DECLINED posting-BOUNCED call-retried call-discarded"
           + " attempt-failed attempt-hung foreign-delivery-INVALID_REQUEST money-counted";
 
   private static final char FIRST_NAME = 'A';
 
-  /** The parked messages that the operator has asked to discard. */
+  /** The parked messages and calls that the operator has asked to discard. */
   final Set<Work> discards = new HashSet<>();
 
   /** The calls to which the service has replied. */
   final Set<AccountPosting> answered = new HashSet<>();
 
   public boolean serviceAnswers = true;
+
+  /** The least time that the service takes. */
+  public long serviceNanos;
+
+  public int attempts;
 
   private final Simulation sim;
   private TransferHistory history;
@@ -131,10 +138,15 @@ public final class TransferChecker implements Workload {
   }
 
   /** The outside service is slow, fails and hangs until the world is healed. */
-  void attempt(SimulatedNode node, AccountPosting call, BiConsumer<Payload, Throwable> outcome) {
+  void attempt(
+      SimulatedNode node, AccountPosting call, UUID id, BiConsumer<Payload, Throwable> outcome) {
+    attempts++;
     if (isJudged(call) && !history().hasRun(call)) {
       ofAttempt =
           new InvariantViolation("47", "%s calls '%s' before its commit".formatted(node, call));
+    } else if (isJudged(call) && !history().calls.hasId(call, id)) {
+      ofAttempt =
+          new InvariantViolation("47", "%s calls '%s' with another ID".formatted(node, call));
     } else if (!wasRecovered && sim.invariants.image().backups().pausesSideEffects()) {
       // A forced recovery may lose the end of a restore, which old nodes still know.
       ofAttempt =
@@ -146,13 +158,17 @@ public final class TransferChecker implements Workload {
       return;
     }
     node.after(
-        sim.random.below((isSick && sim.random.happens(0.4) ? 500 : 10) * MS),
+        serviceNanos + sim.random.below((isSick && sim.random.happens(0.4) ? 500 : 10) * MS),
         VirtualTimeScheduler.Kind.LOCAL,
         call,
         () -> {
-          if (isSick && sim.random.happens(0.1)) {
+          if (isSick && sim.random.happens(0.25)) {
             sim.coverage.count("attempt-failed");
-            outcome.accept(null, new IllegalStateException("the service is down"));
+            outcome.accept(
+                null,
+                sim.random.happens(0.2)
+                    ? new IllegalArgumentException("the card is invalid")
+                    : new IllegalStateException("the service is down"));
           } else {
             answered.add(call);
             outcome.accept(call.then(Verb.CHARGED).payload(), null);

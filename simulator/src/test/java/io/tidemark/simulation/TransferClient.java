@@ -19,6 +19,7 @@ import io.tidemark.simulation.model.AccountPosting.Bug;
 import io.tidemark.simulation.model.AccountPosting.Verb;
 import io.tidemark.simulation.plan.SimulationFeature;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -27,7 +28,8 @@ import java.util.TreeMap;
 public final class TransferClient {
   private static final List<Verb> TRANSFERS = List.of(Verb.GIVE, Verb.PAY, Verb.PAY, Verb.LEND);
   private static final List<Verb> MAY_FAIL =
-      List.of(Verb.GIFT, Verb.CREDIT, Verb.LOAN, Verb.RECEIPT, Verb.CHARGED, Verb.ANNUL);
+      List.of(
+          Verb.GIFT, Verb.CREDIT, Verb.LOAN, Verb.RECEIPT, Verb.CHARGED, Verb.DECLINED, Verb.ANNUL);
 
   private final Simulation sim;
   private final char name;
@@ -69,6 +71,12 @@ public final class TransferClient {
     switch (random.below(16)) {
       case 0, 1, 2, 3 -> post(Verb.CHARGE, id, key, 50L * random.below(6), bug(random));
       case 4 -> post(Verb.CANCEL, id, key);
+      case 7 -> {
+        String tag = nextTag();
+        submit(
+            new MachineCall(
+                id, "", new AccountPosting(Verb.CHARGE, tag, id, tag, 0, bug(random)).payload()));
+      }
       case 5 -> operate(random);
       case 6 ->
           deliverAsStranger(
@@ -101,7 +109,8 @@ public final class TransferClient {
   }
 
   private void operate(SeededRandom random) {
-    List<Work> parked = List.copyOf(sim.transfers.history().parked.keySet());
+    List<Work> parked = new ArrayList<>(sim.transfers.history().parked.keySet());
+    parked.addAll(sim.transfers.history().calls.failingCharges());
     if (!parked.isEmpty()) {
       Work it = random.oneOf(parked);
       MachineOperation operation =

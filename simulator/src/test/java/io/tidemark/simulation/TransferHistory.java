@@ -16,6 +16,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -36,8 +37,10 @@ public final class TransferHistory {
   /** By pair: the sent messages that have neither run nor been discarded. */
   private final Map<String, Queue<AccountPosting>> underWay = new TreeMap<>();
 
-  /** By machine and key. */
-  private final Map<String, AccountPosting> calls = new TreeMap<>();
+  final ExternalCallHistory calls;
+
+  /** The failures that must follow from discarded messages, and have not been sent or run yet. */
+  private final Set<AccountPosting> owedFailures = new LinkedHashSet<>();
 
   /** These checks compare two logs, so they wait until all are read. */
   private final List<Runnable> atCut = new ArrayList<>();
@@ -46,11 +49,13 @@ public final class TransferHistory {
     this.watch = sim.transfers;
     this.coverage = sim.coverage;
     this.logs = logs;
+    this.calls = new ExternalCallHistory(watch.answered, coverage);
   }
 
   TransferHistory update() {
     for (AccountLogChecker log : logs) {
       log.update(it -> add(log, it));
+      calls.requireEndedCallsRemoved();
     }
     atCut.forEach(Runnable::run);
     atCut.clear();
@@ -67,14 +72,17 @@ public final class TransferHistory {
       if (watch.isJudged(sent)) {
         queueOf(sent).add(sent);
       }
+      if (sent.verb() == Verb.BOUNCED) {
+        failed(sent);
+      }
     } else if (SimMachines.acknowledgedType(record) != null) {
       acknowledged(log, record);
     } else if (SimMachines.isDeletion(record)) {
       coverage.count("account-deleted");
     } else if (work != null && ParkedMessages.isKey(work.key())) {
       parkedChanged(work, record);
-    } else if (work != null && ExternalCallRecords.isKey(work.key()) && record.value() == null) {
-      callRemoved(calls.remove(work.id() + " " + ExternalCallRecords.keyOf(work.key())));
+    } else if (work != null && ExternalCallRecords.isKey(work.key())) {
+      calls.recordWritten(work, record);
     }
   }
 
@@ -87,27 +95,16 @@ public final class TransferHistory {
     events.add(it);
     if (it.verb().isMessage()) {
       ended(it);
-    } else if (it.verb() == Verb.CHARGED || it.verb() == Verb.ANNUL) {
-      AccountPosting open = calls.remove(it.pair());
-      if (!it.then(Verb.CHARGE).equals(open)) {
-        throw new InvariantViolation(
-            "47", "'%s' has run, but the open call is '%s'".formatted(it, open));
-      }
-    }
-    if (it.verb() == Verb.CHARGE || it.verb() == Verb.ANNUL) {
-      calls.put(it.pair(), it);
-    } else if (it.verb() == Verb.CANCEL) {
-      calls.remove(it.pair());
+    } else if (it.verb() == Verb.UNCONFIRMED) {
+      failed(it);
+    } else {
+      calls.ran(it);
     }
   }
 
-  /**
-   * @param open null if an event has ended the call
-   */
-  private void callRemoved(AccountPosting open) {
-    if (open != null && (open.verb() == Verb.CHARGE || !watch.answered.contains(open))) {
-      throw new InvariantViolation(
-          "47", "the call '%s' was removed without a result".formatted(open));
+  private void failed(AccountPosting failure) {
+    if (!owedFailures.remove(failure) && watch.isJudged(failure)) {
+      throw new InvariantViolation("46", "'%s' does not follow from a discard".formatted(failure));
     }
   }
 
@@ -139,6 +136,11 @@ public final class TransferHistory {
       }
       coverage.count("message-discarded");
       discardedMoney += message.verb().carriesMoney() ? 1 : 0;
+      if (message.verb() == Verb.RECEIPT) {
+        owedFailures.add(message.then(Verb.UNCONFIRMED));
+      } else if (message.verb() == Verb.CREDIT || message.verb() == Verb.LOAN) {
+        owedFailures.add(message.atOther(Verb.BOUNCED));
+      }
       ended(message);
     }
   }
@@ -174,7 +176,8 @@ public final class TransferHistory {
 
   /** The messages and calls that have not ended. */
   public List<AccountPosting> open() {
-    List<AccountPosting> all = new ArrayList<>(calls.values());
+    List<AccountPosting> all = new ArrayList<>(calls.open());
+    all.addAll(owedFailures);
     all.addAll(parked.values());
     underWay.values().forEach(all::addAll);
     logs.forEach(log -> log.pending.forEach(it -> all.add(AccountPosting.of(it.payload()))));

@@ -100,7 +100,7 @@ public final class MachineTestKit {
   /**
    * Sets the stubs that perform the external calls of all types from now on. Stubs run on the
    * test's thread, and the kit does not wait for other threads. Return a completed stage, or a
-   * stage that the test completes itself.
+   * stage that the test completes itself. Their retry policies apply in virtual time.
    */
   @ApiMayChange
   public MachineTestKit withExternalCalls(ExternalCalls stubs) {

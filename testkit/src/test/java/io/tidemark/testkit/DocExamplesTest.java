@@ -56,19 +56,24 @@ class DocExamplesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"scala.md, scala", "messages-and-calls.md, checkout"})
+  @CsvSource({
+    "scala.md, examples/scala/src",
+    "messages-and-calls.md, examples/checkout/src testkit/src/test/java/io/tidemark/sagas"
+  })
   void every_example_of_a_page_is_in_its_example_project(String name, String project)
       throws IOException {
     StringBuilder all = new StringBuilder();
-    try (Stream<Path> files = Files.walk(Path.of("../examples", project, "src"))) {
-      for (Path file : files.filter(Files::isRegularFile).toList()) {
-        all.append(lines(Files.readString(file))).append('\n');
+    for (String directory : project.split(" ")) {
+      try (Stream<Path> files = Files.walk(Path.of("..", directory))) {
+        for (Path file : files.filter(Files::isRegularFile).toList()) {
+          all.append(lines(Files.readString(file))).append('\n');
+        }
       }
     }
     String page = Files.readString(Path.of("../docs/how-to", name));
 
     List<String> examples =
-        (project.equals("scala") ? SCALA : JAVA)
+        (name.equals("scala.md") ? SCALA : JAVA)
             .matcher(page)
             .results()
             .map(it -> lines(it.group(1)))

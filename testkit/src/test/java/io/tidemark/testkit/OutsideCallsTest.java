@@ -4,17 +4,22 @@ import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import akka.Done;
+import akka.actor.CoordinatedShutdown;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.ExternalCall;
 import io.tidemark.machine.ExternalCalls;
+import io.tidemark.machine.MachineRef;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 import io.tidemark.machine.Query;
+import io.tidemark.machine.RetryPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -43,11 +48,7 @@ class OutsideCallsTest {
           .withPartitions(6)
           .onCommand(
               Place.class,
-              (sum, it, e) ->
-                  e.none()
-                      .call("card", new Charge())
-                      .call("mail", new Mail())
-                      .thenReply(now -> now))
+              (sum, it, e) -> e.none().call(new Charge()).call(new Mail()).thenReply(now -> now))
           .onResult(Charge.class, (sum, it, n, e) -> e.persist(new Added(n)))
           .onResult(Mail.class, (sum, it, n, e) -> e.persist(new Added(n)))
           .onQuery(Get.class, (sum, get) -> sum)
@@ -58,7 +59,10 @@ class OutsideCallsTest {
 
   private MachineSet<?, Long> start(int node) {
     ExternalCalls calls =
-        ExternalCalls.on(Charge.class, LIMIT, it -> completedFuture(charge(node)))
+        ExternalCalls.on(
+                Charge.class,
+                RetryPolicy.defaults().withConcurrency(LIMIT),
+                it -> completedFuture(charge(node)))
             .on(Mail.class, it -> completedFuture(1L));
     return Machines.get(TIDEMARK.node(node)).init(ORDER, calls);
   }
@@ -88,5 +92,39 @@ class OutsideCallsTest {
     bank.complete(100L);
 
     awaitAll(nodes.get(killed % 3), 101);
+  }
+
+  @Test
+  void a_graceful_shutdown_commits_the_result_of_a_running_call() {
+    try (TidemarkTestKit single = TidemarkTestKit.singleNode().start()) {
+      List<String> attempts = new CopyOnWriteArrayList<>();
+      ExternalCalls calls =
+          ExternalCalls.on(
+                  Charge.class,
+                  (call, attempt) -> {
+                    attempts.add(attempt.callId());
+                    return bank;
+                  })
+              .on(Mail.class, it -> completedFuture(1L));
+      await(Machines.get(single.node(1)).init(ORDER, calls).refFor("o").ask(new Place()));
+      Awaitility.await().until(() -> !attempts.isEmpty());
+      CoordinatedShutdown.get(single.node(1))
+          .addTask(
+              CoordinatedShutdown.PhaseServiceUnbind(),
+              "slow-bank",
+              () -> {
+                bank.completeOnTimeout(100L, 1, TimeUnit.SECONDS);
+                return completedFuture(Done.done());
+              });
+
+      single.stop(1);
+      single.restart(1);
+
+      MachineRef<Long> order = Machines.get(single.node(1)).init(ORDER, calls).refFor("o");
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> await(order.ask(new Get())) == 101);
+      assertEquals(1, attempts.size());
+    }
   }
 }

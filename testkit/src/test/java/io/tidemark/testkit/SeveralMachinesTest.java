@@ -12,6 +12,7 @@ import io.tidemark.machine.Command;
 import io.tidemark.machine.ExternalCall;
 import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.MachineType;
+import io.tidemark.machine.RetryPolicy;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -131,7 +132,8 @@ class SeveralMachinesTest {
   @Test
   void the_test_completes_more_calls_than_may_run_at_once() {
     CompletableFuture<Integer> answer = new CompletableFuture<>();
-    kit.withExternalCalls(ExternalCalls.on(Loan.class, 2, it -> answer));
+    kit.withExternalCalls(
+        ExternalCalls.on(Loan.class, RetryPolicy.defaults().withConcurrency(2), it -> answer));
     IntStream.range(0, 10).forEach(it -> kit.tell(ACCOUNT, "a" + it, new Borrow()));
     assertFalse(kit.settle());
 
@@ -143,7 +145,11 @@ class SeveralMachinesTest {
 
   @Test
   void stubs_can_be_replaced_after_a_long_outage() {
-    kit.withExternalCalls(ExternalCalls.on(Loan.class, 2, it -> new CompletableFuture<>()));
+    kit.withExternalCalls(
+        ExternalCalls.on(
+            Loan.class,
+            RetryPolicy.defaults().withConcurrency(2),
+            it -> new CompletableFuture<>()));
     IntStream.range(0, 5).forEach(it -> kit.tell(ACCOUNT, "a" + it, new Borrow()));
     kit.advance(Duration.ofDays(30));
 

@@ -57,7 +57,7 @@ public final class WalletsExtension extends AbstractExtensionId<Extension>
           .onCommand(CreditWithReceipt.class, (wallet, it, effect) -> credit(it.coin(), effect))
           .onResult(
               CreditWithReceipt.class,
-              (wallet, sent, coin, effect) -> effect.none().call("receipt", new Print(coin)))
+              (wallet, sent, coin, effect) -> effect.none().call(new Print(coin)))
           .onResult(Print.class, (wallet, sent, coin, effect) -> effect.persist(new Arrived(coin)))
           .onQuery(Get.class, (wallet, get) -> wallet)
           .onEvent(Paid.class, Wallet::afterPayment)

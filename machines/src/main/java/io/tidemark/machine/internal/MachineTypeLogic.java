@@ -10,7 +10,10 @@ import java.util.Set;
  * @param <S> type of the state
  */
 public interface MachineTypeLogic<S> extends MachineLogic<S> {
-  /** A result, as {@link #decodeCall} returns it. */
+  /**
+   * A result, as {@link #decodeCall} returns it. The reply of a failed request is a {@code
+   * StoredFailure}.
+   */
   record RequestWithReply(Object request, Object reply) {}
 
   /** Reads a call to the outside. */

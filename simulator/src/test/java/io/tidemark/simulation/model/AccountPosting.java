@@ -25,9 +25,15 @@ public record AccountPosting(
     /** Returns as a gift, and has a receipt, too. */
     LOAN(0, 2),
     RECEIPT(0, 0),
+    /** The failure of a credit or a loan that the operator has discarded. */
+    BOUNCED(0, 0),
+    /** The failure that replaces a discarded receipt. */
+    UNCONFIRMED(0, 0),
     /** Calls the outside, and starts the deadline. */
     CHARGE(0, 0),
     CHARGED(0, 0),
+    /** The failure of a charge. */
+    DECLINED(0, 0),
     /** The deadline: replaces the charge by a call without a result. */
     ANNUL(0, 0),
     CANCEL(0, 0);
@@ -41,7 +47,7 @@ public record AccountPosting(
     }
 
     public boolean isMessage() {
-      return carriesMoney() || this == RECEIPT;
+      return carriesMoney() || this == RECEIPT || this == BOUNCED;
     }
 
     public boolean carriesMoney() {
@@ -56,12 +62,29 @@ public record AccountPosting(
 
   /** The reply in a result says what follows at the sender. */
   public static AccountPosting of(Payload payload) {
+    if (ResultCommand.isOne(payload) && ResultCommand.of(payload).isFailure()) {
+      return ofFailure(ResultCommand.of(payload));
+    }
     String[] it =
         CommandRecordingMachine.text(
                 ResultCommand.isOne(payload) ? ResultCommand.of(payload).reply() : payload)
             .split(" ");
     Bug bug = new Bug(Verb.valueOf(it[5]), Long.parseLong(it[6]), Integer.parseInt(it[7]));
     return new AccountPosting(Verb.valueOf(it[0]), it[1], it[2], it[3], Long.parseLong(it[4]), bug);
+  }
+
+  private static AccountPosting ofFailure(ResultCommand result) {
+    AccountPosting request = of(result.request());
+    if (!request.verb().isMessage()) {
+      return request.then(Verb.DECLINED);
+    }
+    return request.atOther(
+        result.failure().message().contains("result") ? Verb.UNCONFIRMED : Verb.BOUNCED);
+  }
+
+  /** A charge without a key has its own tag in place of the key. */
+  public boolean isKeyless() {
+    return other.equals(tag);
   }
 
   public Payload payload() {

@@ -222,6 +222,12 @@ public enum Mutant implements Supplier<MutationPoints> {
       TransferMutants.ParkedMessageOvertaken::new, SimulationProfile.TRANSFERS),
   /** The result of a replaced call counts for the new call with its key. */
   RESULT_MATCHED_BY_KEY(TransferMutants.ResultMatchedByKey::new, SimulationProfile.TRANSFERS),
+  /** A call is removed after a failed attempt, and its state machine is not told. */
+  FAILED_CALL_DROPPED(TransferMutants::failedCallDropped, SimulationProfile.TRANSFERS),
+  /** The log does not count failed attempts, so each leader starts again at 1. */
+  ATTEMPTS_FORGOTTEN(TransferMutants::attemptsForgotten, SimulationProfile.TRANSFERS),
+  /** A call stays in the log after its failure handler has run, so it can end a second time. */
+  CALL_OUTLIVES_FAILURE(TransferMutants.CallOutlivesFailure::new, SimulationProfile.TRANSFERS),
   /** A receiver accepts the messages of another cluster. */
   CLUSTER_ID_IGNORED(TransferMutants.ClusterIdIgnored::new, SimulationProfile.TRANSFERS),
   /** Calls run before the operator has finished a restore. */

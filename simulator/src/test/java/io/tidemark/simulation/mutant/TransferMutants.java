@@ -10,12 +10,16 @@ import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.machine.internal.core.call.ExternalCallEnding;
+import io.tidemark.machine.internal.core.call.ExternalCallProgress;
 import io.tidemark.machine.internal.core.lists.ListRecord;
 import io.tidemark.machine.internal.core.messaging.Delivery;
 import io.tidemark.machine.internal.core.messaging.ParkedMessages;
 import io.tidemark.machine.internal.core.messaging.SimMachines;
+import io.tidemark.machine.internal.core.model.ExternalCallRecords;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.TimerRecord;
 import io.tidemark.simulation.MutationPoints;
 import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.SimulatedStandby;
@@ -31,6 +35,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
@@ -240,6 +245,49 @@ final class TransferMutants {
       String key = node + " " + call.pair();
       newest.put(key, right);
       return right.andThen((reply, thrown) -> newest.get(key).accept(reply, thrown));
+    }
+  }
+
+  /** Changes the value of the record that stores a failed attempt. */
+  private static MutationPoints afterFailedAttempt(Function<TimerRecord, ByteBuffer> value) {
+    return new MachineMutants.Rewriting() {
+      @Override
+      Record changed(Record it) {
+        TimerRecord call =
+            SimMachines.workOf(it) == null || it.value() == null
+                ? null
+                : TimerRecord.read(it.value());
+        return call != null && ExternalCallRecords.isFailedCall(call)
+            ? new Record(it.offset(), it.timestamp(), it.key(), value.apply(call), it.headers())
+            : it;
+      }
+    };
+  }
+
+  static MutationPoints failedCallDropped() {
+    return afterFailedAttempt(call -> null);
+  }
+
+  static MutationPoints attemptsForgotten() {
+    return afterFailedAttempt(
+        call ->
+            new TimerRecord(
+                    call.id(),
+                    call.timer(),
+                    call.startedMs(),
+                    ExternalCallProgress.ofNew(call.progress().id()),
+                    null)
+                .value());
+  }
+
+  static final class CallOutlivesFailure extends MachineMutants.Rewriting {
+    @Override
+    Record changed(Record it) {
+      ExternalCallEnding ending = ExternalCallEnding.in(it.headers());
+      return ending != null && ending.kind() == ExternalCallEnding.Kind.FAILURE
+          ? new Record(
+              it.offset(), it.timestamp(), TimerRecord.keyOf("other", "timer"), null, List.of())
+          : it;
     }
   }
 

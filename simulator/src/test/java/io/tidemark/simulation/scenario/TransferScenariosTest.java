@@ -175,6 +175,24 @@ class TransferScenariosTest {
   }
 
   @Test
+  void a_call_is_not_repeated_when_the_leadership_returns_to_a_restarted_node() {
+    start(1, SimulationProfile.SCRIPTED_TRANSFERS, Mutant.NONE);
+    sim.transfers.serviceNanos = 20_000 * MS;
+    SimulatedNode preferred = receiver();
+    preferred.crash();
+    until(() -> receiver() != preferred);
+    AccountPosting charge = client.post(Verb.CHARGE, TO, "card");
+    until(() -> sim.transfers.attempts == 1);
+
+    preferred.start();
+    until(() -> receiver() == preferred);
+    assertThat(sim.transfers.history().open()).contains(charge);
+    sim.transfers.await(charge.then(Verb.CHARGED));
+
+    assertEquals(1, sim.transfers.attempts);
+  }
+
+  @Test
   void calls_wait_until_the_restore_is_finished() {
     assertCaught(
         Mutant.CALL_DURING_RESTORE,

@@ -34,6 +34,7 @@ final class ShopOrders {
                       .thenReply(after -> true))
           .onResult(
               Charge.class, (order, sent, isPaid, effect) -> effect.none().cancelTimer("deadline"))
+          .onFailure(Charge.class, (order, sent, failure, effect) -> effect.none())
           .onCommand(Expire.class, (order, it, effect) -> effect.reply(true))
           .onEvent(Placed.class, (order, it) -> new Order(it.buyer(), it.show()))
           .withPartitions(1);

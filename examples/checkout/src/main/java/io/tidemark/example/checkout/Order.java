@@ -41,53 +41,70 @@ record Order(Cart cart, Instant deadline, Status status) {
   /** Without the deadline's handler, so that a test can plant a bug there. */
   static final MachineType<Event, Order> STEPS =
       MachineType.<Event, Order>of("order", new Order(null, null, Status.NONE))
-          .onCommand(Place.class, (o, it, e) -> o.cart == null ? place(it, e) : e.reply(done()))
-          .onResult(Stock.Reserve.class, (o, sent, ok, e) -> ok ? o.debit(e) : cancel(e))
-          .onResult(Wallet.Debit.class, (o, sent, ok, e) -> ok ? o.charge(e) : o.release(e))
-          .onResult(Payments.Charge.class, (o, sent, ok, e) -> ok ? o.pay(e) : o.refund(e))
-          .onQuery(Get.class, (o, it) -> o.status)
-          .onEvent(Placed.class, (o, it) -> new Order(it.cart, it.deadline, Status.OPEN))
-          .onEvent(Ended.class, (o, it) -> new Order(o.cart, o.deadline, it.status))
-          .withList("open", o -> o.status == Status.OPEN);
+          .onCommand(
+              Place.class,
+              (order, it, effects) ->
+                  order.cart == null ? place(it, effects) : effects.reply(done()))
+          .onResult(
+              Stock.Reserve.class,
+              (order, sent, ok, effects) -> ok ? order.debit(effects) : cancel(effects))
+          .onResult(
+              Wallet.Debit.class,
+              (order, sent, ok, effects) -> ok ? order.charge(effects) : order.release(effects))
+          .onResult(
+              Payments.Charge.class,
+              (order, sent, ok, effects) -> ok ? order.pay(effects) : order.refund(effects))
+          .onFailure(Payments.Charge.class, (order, sent, failure, effects) -> order.annul(effects))
+          .onQuery(Get.class, (order, it) -> order.status)
+          .onEvent(Placed.class, (order, it) -> new Order(it.cart, it.deadline, Status.OPEN))
+          .onEvent(Ended.class, (order, it) -> new Order(order.cart, order.deadline, it.status))
+          .withList("open", order -> order.status == Status.OPEN);
 
   static final MachineType<Event, Order> TYPE = STEPS.onCommand(Expire.class, Order::expire);
 
-  static Effect<Event, Order, Done> place(Place it, Effects<Event, Order> e) {
-    return e.persist(new Placed(it.cart, e.now().plus(it.limit)))
-        .send(Stock.TYPE, it.cart.article, new Stock.Reserve(it.cart.pieces))
+  static Effect<Event, Order, Done> place(Place command, Effects<Event, Order> effects) {
+    return effects
+        .persist(new Placed(command.cart, effects.now().plus(command.limit)))
+        .send(Stock.TYPE, command.cart.article, new Stock.Reserve(command.cart.pieces))
         .thenReply(after -> done());
   }
 
-  Builder<Event, Order> debit(Effects<Event, Order> e) {
-    return e.none().send(Wallet.TYPE, cart.buyer, new Wallet.Debit(cart.cents));
+  Builder<Event, Order> debit(Effects<Event, Order> effects) {
+    return effects.none().send(Wallet.TYPE, cart.buyer, new Wallet.Debit(cart.cents));
   }
 
-  Builder<Event, Order> charge(Effects<Event, Order> e) {
-    return e.none()
-        .call("card", new Payments.Charge(e.machineId(), cart.card))
+  Builder<Event, Order> charge(Effects<Event, Order> effects) {
+    return effects
+        .none()
+        .call("card", new Payments.Charge(effects.machineId(), cart.card))
         .startTimerAt("deadline", new Expire(), deadline);
   }
 
-  Builder<Event, Order> pay(Effects<Event, Order> e) {
-    return e.persist(new Ended(Status.PAID))
+  Builder<Event, Order> pay(Effects<Event, Order> effects) {
+    return effects
+        .persist(new Ended(Status.PAID))
         .send(Wallet.TYPE, cart.seller, new Wallet.Credit(cart.cents))
         .cancelTimer("deadline");
   }
 
-  /** The same key ends the charge, so its result can no longer arrive. */
-  Effect<Event, Order, Done> expire(Expire it, Effects<Event, Order> e) {
-    return refund(e).call("card", new Payments.Annul(e.machineId())).thenReply(after -> done());
+  Effect<Event, Order, Done> expire(Expire it, Effects<Event, Order> effects) {
+    return annul(effects).thenReply(after -> done());
   }
 
-  Builder<Event, Order> refund(Effects<Event, Order> e) {
-    return release(e).send(Wallet.TYPE, cart.buyer, new Wallet.Credit(cart.cents));
+  /** The card may or may not have been charged. Replacing the charge also drops its result. */
+  Builder<Event, Order> annul(Effects<Event, Order> effects) {
+    return refund(effects).replaceCall("card", new Payments.Annul(effects.machineId()));
   }
 
-  Builder<Event, Order> release(Effects<Event, Order> e) {
-    return cancel(e).send(Stock.TYPE, cart.article, new Stock.Supply(cart.pieces));
+  Builder<Event, Order> refund(Effects<Event, Order> effects) {
+    return release(effects).send(Wallet.TYPE, cart.buyer, new Wallet.Credit(cart.cents));
   }
 
-  static Builder<Event, Order> cancel(Effects<Event, Order> e) {
-    return e.persist(new Ended(Status.CANCELLED)).cancelTimer("deadline");
+  Builder<Event, Order> release(Effects<Event, Order> effects) {
+    return cancel(effects).send(Stock.TYPE, cart.article, new Stock.Supply(cart.pieces));
+  }
+
+  static Builder<Event, Order> cancel(Effects<Event, Order> effects) {
+    return effects.persist(new Ended(Status.CANCELLED)).cancelTimer("deadline");
   }
 }

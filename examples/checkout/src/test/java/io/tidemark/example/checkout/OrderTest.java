@@ -59,7 +59,7 @@ class OrderTest {
             (order, it, e) ->
                 order
                     .release(e)
-                    .call("card", new Payments.Annul(e.machineId()))
+                    .replaceCall("card", new Payments.Annul(e.machineId()))
                     .thenReply(after -> Done.done()));
 
     var found = assertThrows(AssertionError.class, () -> simulate(forgetful, Payments::calls));

@@ -17,7 +17,6 @@ import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.MachineState;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.ResultCommand;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import io.tidemark.machine.internal.core.state.MachineStore;
 import io.tidemark.machine.internal.core.state.MachineWriter;
@@ -39,6 +38,9 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
 
   /** With so much pending or parked work, clients cannot add more. */
   private static final int MAX_PENDING = 100_000;
+
+  /** If a step with this many actions is too large, their number is the likely cause. */
+  private static final int FAN_OUT_ACTIONS = 10;
 
   /** The keys of the runtime's own timers begin with it. */
   private static final String RESERVED = "tidemark.";
@@ -103,7 +105,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     }
     List<MachineLogic.Message> messages = messagesOf(outcome, received);
     long bytes = bytesOf(tip.id(), outcome, key) + sender.checkedBytesOf(tip.id(), messages);
-    MachineFailure.requireFits(bytes, host.maxBytes() - RESERVE_BYTES, "its effects and its reply");
+    requireStepFits(bytes, changes.size() + messages.size());
     // Clients are refused first. Otherwise, work that fills the memory would never leave it.
     boolean isOfClient = fired == null && received == null;
     if (isOfClient && !messages.isEmpty()) {
@@ -121,6 +123,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
       parts.keys.requireRoom();
     }
     if (!changes.isEmpty()) {
+      due.requireUnusedCallKeys(changes);
       due.requireRoom(changes);
     }
     MachineState<S> after = append(tip, outcome);
@@ -141,17 +144,28 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     return outcome.reply();
   }
 
+  private void requireStepFits(long bytes, int actions) {
+    int maxBytes = host.maxBytes() - RESERVE_BYTES;
+    if (bytes > maxBytes) {
+      String advice =
+          actions < FAN_OUT_ACTIONS
+              ? ""
+              : ". One step cannot hold its %s calls, messages and timers. Use a fan-out with a window: start some of them, and one more with each result (see the guide 'Sagas and external calls')"
+                  .formatted(actions);
+      throw new MachineFailure(
+          ErrorCode.MESSAGE_TOO_LARGE,
+          "its effects and its reply: %s bytes; allowed: %s%s".formatted(bytes, maxBytes, advice));
+    }
+  }
+
   /** The result follows the handler's own messages (E5). */
   private List<MachineLogic.Message> messagesOf(Outcome<S> outcome, ReceivedMessage received) {
     if (received == null || received.envelope().role() != MessageEnvelope.Role.REQUEST) {
       return outcome.messages();
     }
-    MessageEnvelope request = received.envelope();
     Payload reply = MachineReply.decode(outcome.reply()).value();
-    Payload result =
-        new ResultCommand(received.asker(), logic.name(), request.payload(), reply).toCommand();
     List<MachineLogic.Message> all = new ArrayList<>(outcome.messages());
-    all.add(new MachineLogic.Message(received.type(), request.from(), result, false));
+    all.add(received.answer(logic.name(), reply));
     return all;
   }
 
@@ -216,9 +230,15 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
       }
       changes.add(new TimerRecord(tip.id(), timer, parts.stopwatch.read()));
     }
-    for (int i = 0; i < decision.calls().size(); i++) {
-      changes.add(
-          ExternalCallRecords.of(tip.id(), decision.calls().get(i), parts.stopwatch.read()));
+    if (!decision.calls().isEmpty()) {
+      String origin =
+          host.image().clusterId()
+              + "/"
+              + host.partition().topicId()
+              + "/"
+              + host.partition().partition();
+      changes.addAll(
+          ExternalCallRecords.of(decision.calls(), context, origin, parts.stopwatch.read()));
     }
     Deletion deletion = states.isEmpty() ? Deletion.NONE : erasure.plan(after, changes);
     ByteBuffer reply = MachineReply.of(decision.reply().apply(after.state()));
@@ -265,6 +285,20 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
   @Override
   public void appendTimer(TimerRecord change) {
     due.append(change);
+  }
+
+  @Override
+  public void appendMessage(String from, MachineLogic.Message message) {
+    sender.append(from, List.of(message));
+  }
+
+  /** Returns null if the request must wait for the log. */
+  ByteBuffer discardMessagesTo(String type) {
+    return sender.discard(
+        type,
+        (id, failure) ->
+            due.append(
+                TimerRecord.ofFailure(id, failure, log.nextOffset(), parts.stopwatch.read())));
   }
 
   void afterApply() {

@@ -22,12 +22,14 @@ import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.MachineState;
 import io.tidemark.machine.internal.core.model.MonotonicClusterTime;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import io.tidemark.machine.internal.core.state.EmptyStateHistory;
 import io.tidemark.machine.internal.core.state.MachineStore;
 import io.tidemark.machine.internal.core.state.MachineWriter;
 import io.tidemark.machine.internal.core.timers.ExternalCallAttempts;
+import io.tidemark.machine.internal.core.timers.FormerLeaderAttempts;
 import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
 import io.tidemark.machine.internal.core.timers.TimerIndexEntry;
 import java.nio.ByteBuffer;
@@ -165,7 +167,7 @@ public final class MachineHost<S> implements ReplicatedState {
       if (call.operation() == MachineOperation.OUTBOX) {
         return holds.run(call);
       } else if (call.operation() == MachineOperation.DISCARD_MESSAGES) {
-        return steps.sender.discard(call.key());
+        return steps.discardMessagesTo(call.key());
       } else if (call.operation() != MachineOperation.HANDLE) {
         return steps.due.change(call);
       }
@@ -255,7 +257,13 @@ public final class MachineHost<S> implements ReplicatedState {
 
   @Override
   public void askedByPeer(ByteBuffer question, Consumer<ByteBuffer> answer) {
-    parts.succession.asked(question, answer);
+    if (FormerLeaderAttempts.isQuestion(question)) {
+      // A replica that still takes itself for the leader may start further attempts.
+      answer.accept(
+          steps == null ? parts.timers.formerAttempts.answer(question, host.maxBytes()) : null);
+    } else {
+      parts.succession.asked(question, answer);
+    }
   }
 
   @Override
@@ -270,6 +278,7 @@ public final class MachineHost<S> implements ReplicatedState {
   @Override
   public void timePassed() {
     store.timePassed();
+    parts.attempts.timePassed();
     parts.keys.timePassed();
     parts.problems.timePassed();
     parts.succession.timePassed();
@@ -297,6 +306,11 @@ public final class MachineHost<S> implements ReplicatedState {
   /** The committed IDs of a list, for simulations; null unless it is filled. */
   public List<String> listed(String list) {
     return parts.lists.all(list);
+  }
+
+  /** The listed parked work, for simulations. It is empty unless this replica leads. */
+  public List<ParkedWorkEntry> parkedWork() {
+    return steps == null ? List.of() : steps.due.parked.entries();
   }
 
   /** Virtual time may jump this far. It is −1 unless this replica leads. */

@@ -98,7 +98,7 @@ record PendingWorkSearch(
     }
 
     private Work describe(TimerRecord timer, Record record) {
-      String key = ParkedWorkEntry.shownKey(timer.timer().key(), offset);
+      String key = ParkedWorkEntry.shownKey(timer, offset);
       if (ParkedMessages.isKey(key)) {
         ReceivedMessage message = ParkedMessages.read(timer);
         Payload it = message.envelope().payload();
@@ -133,7 +133,10 @@ record PendingWorkSearch(
         return StoredValueFormatter.of(command.bytes());
       }
       ResultCommand it = ResultCommand.of(command);
-      String reply = it.reply().type() + " " + StoredValueFormatter.of(it.reply().bytes());
+      String reply =
+          it.isFailure()
+              ? it.failure().summary()
+              : it.reply().type() + " " + StoredValueFormatter.of(it.reply().bytes());
       return StoredValueFormatter.of(it.request().bytes()) + " -> " + reply.strip();
     }
   }

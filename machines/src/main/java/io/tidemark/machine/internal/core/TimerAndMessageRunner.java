@@ -3,13 +3,16 @@ package io.tidemark.machine.internal.core;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.machine.internal.core.call.StoredFailure;
 import io.tidemark.machine.internal.core.messaging.MessageReceiver;
 import io.tidemark.machine.internal.core.messaging.ParkedMessages;
 import io.tidemark.machine.internal.core.messaging.ReceivedMessage;
 import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineLogic;
 import io.tidemark.machine.internal.core.model.MachineState;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.ResultCommand;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import io.tidemark.machine.internal.core.timers.ExternalCallAttempts;
 import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
@@ -36,6 +39,8 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
         ByteBuffer key);
 
     void appendTimer(TimerRecord change);
+
+    void appendMessage(String from, MachineLogic.Message message);
   }
 
   private final MachineHostComponents<S> parts;
@@ -122,10 +127,29 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
   }
 
   @Override
-  public void discarded(String id, String key) {
-    if (ParkedMessages.isKey(key)) {
-      parked.removeFirst(id, key, log);
+  public void messageDiscarded(TimerRecord timer) {
+    parked.removeFirst(timer.id(), timer.timer().key(), log);
+    ReceivedMessage message = ParkedMessages.read(timer);
+    if (message.envelope().role() == MessageEnvelope.Role.REQUEST) {
+      leader.appendMessage(timer.id(), message.answer(parts.logic.name(), discarded("message")));
+    } else if (message.envelope().role() == MessageEnvelope.Role.RESULT) {
+      ResultCommand result = ResultCommand.of(message.envelope().payload());
+      if (!result.isFailure()) {
+        var failure =
+            new ResultCommand(
+                result.asker(),
+                result.source(),
+                result.request(),
+                discarded("result of the message"));
+        leader.appendTimer(
+            TimerRecord.ofFailure(timer.id(), failure, log.nextOffset(), parts.stopwatch.read()));
+      }
     }
+  }
+
+  private static Payload discarded(String what) {
+    return ResultCommand.replyOf(
+        StoredFailure.ofDiscardedMessage("an operator discarded the " + what));
   }
 
   @Override

@@ -42,6 +42,7 @@ class MachineInspectorTest {
   private static MachineType<Added, Integer> counter(String name) {
     return MachineType.<Added, Integer>of(name, 0)
         .onCommand(Add.class, (s, it, e) -> e.persist(checked(it.n())).thenReply(now -> now))
+        .onFailure(Add.class, (state, sent, failure, e) -> e.none())
         .onResult(Add.class, (s, sent, sum, e) -> sum == 13 ? e.persist(checked(-1)) : e.none())
         .onCommand(
             Later.class,

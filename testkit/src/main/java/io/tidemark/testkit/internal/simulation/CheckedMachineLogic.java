@@ -1,7 +1,9 @@
 package io.tidemark.testkit.internal.simulation;
 
+import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
+import io.tidemark.machine.internal.core.call.ExternalCallProgress;
 import io.tidemark.machine.internal.core.model.MachineLogic;
-import io.tidemark.machine.internal.core.model.MachineLogic.CallLimit;
+import io.tidemark.machine.internal.core.model.MachineLogic.CallClass;
 import io.tidemark.machine.internal.core.model.MachineLogic.Context;
 import io.tidemark.machine.internal.core.model.MachineLogic.Decision;
 import io.tidemark.machine.internal.core.model.MachineLogic.ExternalCallAction;
@@ -64,20 +66,20 @@ record CheckedMachineLogic<S>(
   }
 
   @Override
-  public CallLimit limitOf(Payload request) {
+  public CallClass callClassOf(Payload request) {
     return stubs == null
-        ? new CallLimit(request.type(), 1)
+        ? new CallClass(request.type(), ExternalCallPolicy.DEFAULT.withConcurrency(1))
         : checks.guarded(
             () -> "Finding a stub for " + request.type() + " in withExternalCalls",
-            () -> stubs.limitOf(checks.release, request));
+            () -> stubs.callClassOf(checks.release, request));
   }
 
   @Override
-  public Runnable attempt(ExternalCallAction call, BiConsumer<Payload, Throwable> outcome) {
-    if (stubs != null) {
-      stubs.attempt(checks.release, call, outcome);
-    }
-    return () -> {};
+  public Runnable attempt(
+      ExternalCallAction call,
+      ExternalCallProgress progress,
+      BiConsumer<Payload, Throwable> outcome) {
+    return stubs == null ? () -> {} : stubs.attempt(checks.release, call, progress, outcome);
   }
 
   @Override

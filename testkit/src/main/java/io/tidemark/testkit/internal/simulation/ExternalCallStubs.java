@@ -2,11 +2,14 @@ package io.tidemark.testkit.internal.simulation;
 
 import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.core.call.ExternalCallProgress;
 import io.tidemark.machine.internal.core.model.MachineLogic;
 import io.tidemark.machine.internal.core.model.MachineLogic.ExternalCallAction;
 import io.tidemark.machine.internal.core.model.Payload;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletionException;
@@ -44,36 +47,49 @@ final class ExternalCallStubs {
     return logics.computeIfAbsent(release, it -> it.logicWith(current));
   }
 
-  MachineLogic.CallLimit limitOf(ReleaseUnderTest<?> release, Payload request) {
-    return logicOf(release).limitOf(request);
+  MachineLogic.CallClass callClassOf(ReleaseUnderTest<?> release, Payload request) {
+    return logicOf(release).callClassOf(request);
   }
 
-  void attempt(
+  /** Returns the action that cancels the stub's stage. */
+  Runnable attempt(
       ReleaseUnderTest<?> release,
       ExternalCallAction call,
+      ExternalCallProgress progress,
       BiConsumer<Payload, Throwable> outcome) {
     MachineTypeLogic<?> logic = logicOf(release);
     BiConsumer<Payload, Throwable> lost = (reply, failure) -> {};
     boolean isLost = happens(10);
-    transmit(() -> run(logic, call, isLost ? lost : outcome));
+    List<Runnable> cancellations = new ArrayList<>();
+    transmit(() -> cancellations.add(run(logic, call, progress, isLost ? lost : outcome)));
     if (isLost) {
       transmit(() -> outcome.accept(null, new IOException("the simulation has lost the result")));
     }
     if (happens(10)) {
       // As from a replaced leader, so it may arrive after the call's end (E10).
-      delay(MAX_DELAY_MS, () -> run(logic, call, lost));
+      delay(MAX_DELAY_MS, () -> run(logic, call, progress, lost));
     }
+    return () -> cancellations.forEach(Runnable::run);
   }
 
-  private void run(
-      MachineTypeLogic<?> logic, ExternalCallAction call, BiConsumer<Payload, Throwable> outcome) {
+  private Runnable run(
+      MachineTypeLogic<?> logic,
+      ExternalCallAction call,
+      ExternalCallProgress progress,
+      BiConsumer<Payload, Throwable> outcome) {
     time.step(() -> "the stub gets " + ObjectDump.of(logic.decodeRequest(call.request())));
+    Runnable cancellation = () -> {};
     try {
-      logic.attempt(call, (reply, failure) -> completed.add(() -> end(outcome, reply, failure)));
+      cancellation =
+          logic.attempt(
+              call,
+              progress,
+              (reply, failure) -> completed.add(() -> end(outcome, reply, failure)));
     } catch (Throwable e) {
       end(outcome, null, e);
     }
     collect();
+    return cancellation;
   }
 
   private void end(BiConsumer<Payload, Throwable> outcome, Payload reply, Throwable failure) {

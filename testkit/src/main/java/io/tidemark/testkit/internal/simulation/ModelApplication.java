@@ -9,6 +9,7 @@ import io.tidemark.machine.MachineType;
 import io.tidemark.machine.internal.CodecContext;
 import io.tidemark.machine.internal.core.MachinesStatus;
 import io.tidemark.machine.internal.core.messaging.MessagesStatus;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.testkit.internal.samples.SampleFile;
 import io.tidemark.testkit.internal.samples.SampleReader;
 import io.tidemark.testkit.internal.samples.SampleRecorder;
@@ -17,10 +18,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -42,6 +43,7 @@ public final class ModelApplication {
   private static final int EXACT_ROUNDS = 24;
   private static final int EXTRA_ROUNDS = 2_000;
   private static final int MAX_STATES_SHOWN = 50;
+  private static final int MAX_PARKED_SHOWN = 5;
 
   private final VirtualTime time;
   private final ExternalCallStubs stubs;
@@ -122,7 +124,8 @@ public final class ModelApplication {
     jumpWhile(this::hasWork);
     if (hasCalls() && !settle()) {
       throw new AssertionError(
-          "A call never ends. Let its stub answer, or end it with a timer. " + parked());
+          "A call never ends. Let its stub answer, limit its attempts and add an onFailure handler, or end it with a timer. "
+              + parked());
     }
     stubs.hasFaults = false;
     for (ModelMachines<?> it : types.values()) {
@@ -217,7 +220,8 @@ public final class ModelApplication {
     stubs.collect();
     leaders().forEach(ModelNode::tickNow);
     time.runUntil("the machines stop sending messages and making calls", this::isIdle);
-    if (any(it -> it.messages().parked() > 0 || it.parked() > it.calls().pending())) {
+    if (any(it -> it.messages().parked() > 0 || it.parked() > it.calls().pending())
+        || parkedWork().anyMatch(it -> !it.isExternalCall())) {
       throw new AssertionError("Work is parked. " + parked());
     }
   }
@@ -254,10 +258,15 @@ public final class ModelApplication {
     return partitions.stream().map(ModelCluster::leader);
   }
 
+  private Stream<ParkedWorkEntry> parkedWork() {
+    return leaders().flatMap(it -> it.machines.parkedWork().stream());
+  }
+
+  /** Failed steps come first, because a failing call is often what a test intends. */
   private String parked() {
-    return statuses()
-        .map(MachinesStatus::oldestParked)
-        .filter(Objects::nonNull)
+    return parkedWork()
+        .sorted(Comparator.comparing(ParkedWorkEntry::isExternalCall))
+        .limit(MAX_PARKED_SHOWN)
         .map(it -> "%s of machine '%s': %s".formatted(it.command(), it.id(), it.reason()))
         .collect(Collectors.joining("; "));
   }

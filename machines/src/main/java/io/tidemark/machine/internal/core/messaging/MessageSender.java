@@ -8,6 +8,7 @@ import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.machine.internal.core.call.StoredFailure;
 import io.tidemark.machine.internal.core.messaging.PendingMessages.Target;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;
@@ -16,9 +17,11 @@ import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.ResultCommand;
+import io.tidemark.machine.internal.core.state.RecordLookup;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -29,12 +32,16 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 
 /**
  * Appends a leader's messages, and passes the committed ones to their lanes (E2). It lives for one
  * epoch.
  */
 public final class MessageSender {
+  /** What the record of a failure may take in addition to twice the size of its message. */
+  private static final int FAILURE_BYTES = 1_500;
+
   /** The lanes to one topic. */
   private final class Route {
     private final Target target;
@@ -70,6 +77,7 @@ public final class MessageSender {
   private final ReplicatedStateContext host;
   private final PendingMessages pending;
   private final ReplicatedStateLog log;
+  private final RecordLookup lookup;
   private final Map<Target, Route> routes = new LinkedHashMap<>();
   private final Map<String, ByteBuffer> keys = new HashMap<>();
 
@@ -84,6 +92,7 @@ public final class MessageSender {
     this.host = sender.host();
     this.pending = sender.pending();
     this.log = log;
+    this.lookup = new RecordLookup(host);
     pending.targets().forEach(it -> routes.put(it, new Route(it)));
     advance();
   }
@@ -154,23 +163,67 @@ public final class MessageSender {
     }
   }
 
-  /** Acknowledges all messages to a type that does not exist (E7). The reply has their number. */
-  public ByteBuffer discard(String type) {
+  /**
+   * Discards the oldest messages to a type that does not exist (E7), as many as fit into one group
+   * with their failures.
+   *
+   * @param failed appends the failure for a sender that awaits a result
+   * @return a reply whose type is the number of messages, and whose bytes are not empty if more
+   *     remain. Null if the request must wait for the log
+   */
+  public ByteBuffer discard(String type, BiConsumer<String, ResultCommand> failed) {
     if (host.image().topicsByName().containsKey(TopicName.MACHINES + type)) {
       throw new MachineFailure(
           ErrorCode.INVALID_REQUEST,
           "type '%s' exists, so its messages can still run; start it, or remove it first"
               .formatted(type));
     }
-    long count = 0;
-    for (Target target : pending.targets()) {
-      if (target.type.equals(type)) {
-        count = target.queues.stream().mapToLong(Queue::size).sum();
-        discards.add(PendingMessages.appendFirsts(target, List.of(host.applied()), log));
-        host.warn("discards %s messages to type '%s' on request".formatted(count, type));
+    Target target =
+        pending.targets().stream().filter(it -> it.type.equals(type)).findAny().orElse(null);
+    List<Long> offsets = target == null ? List.of() : nextToDiscard(target);
+    if (offsets.isEmpty()) {
+      return MachineReply.of(new Payload("0", LengthPrefixedList.NONE));
+    }
+    // Until an earlier discard is committed, its messages still look pending, and would fail twice.
+    List<ByteBuffer> values = discards.isEmpty() ? lookup.take(offsets) : null;
+    if (values == null) {
+      return null;
+    }
+    Payload failure =
+        ResultCommand.replyOf(
+            StoredFailure.ofDiscardedMessage(
+                "an operator discarded the message, because its receiver's type does not exist"));
+    for (ByteBuffer value : values) {
+      MessageEnvelope message = MessageEnvelope.read(value);
+      if (message.role() == MessageEnvelope.Role.REQUEST) {
+        failed.accept(message.from(), new ResultCommand(0, type, message.payload(), failure));
       }
     }
-    return MachineReply.of(new Payload(String.valueOf(count), LengthPrefixedList.NONE));
+    discards.add(
+        PendingMessages.appendFirsts(target, List.of(offsets.get(offsets.size() - 1) + 1), log));
+    host.warn("discards %s messages to type '%s' on request".formatted(offsets.size(), type));
+    boolean hasMore = target.queues.stream().mapToLong(Queue::size).sum() > offsets.size();
+    return MachineReply.of(
+        new Payload(String.valueOf(offsets.size()), ByteBuffer.allocate(hasMore ? 1 : 0)));
+  }
+
+  private List<Long> nextToDiscard(Target target) {
+    long room = host.maxBytes() / 2;
+    long most = 1 + room / FAILURE_BYTES;
+    List<PendingMessages.Entry> oldest =
+        target.queues.stream()
+            .flatMap(it -> it.stream().limit(most))
+            .sorted(Comparator.comparingLong(PendingMessages.Entry::offset))
+            .toList();
+    List<Long> offsets = new ArrayList<>();
+    for (PendingMessages.Entry entry : oldest) {
+      room -= FAILURE_BYTES + 2L * entry.bytes();
+      if (room < 0 && !offsets.isEmpty()) {
+        break;
+      }
+      offsets.add(entry.offset());
+    }
+    return offsets;
   }
 
   private void renewRoute(Target target) {
@@ -191,13 +244,15 @@ public final class MessageSender {
 
   /** Acknowledgements wait for the tick, because a missing one only causes a duplicate. */
   public void timePassed() {
+    lookup.timePassed();
     for (Target target : pending.targets()) {
       Route route = routes.get(target);
       if (route.isAheadOfLog && !log.isBusy()) {
         route.isAheadOfLog = false;
         pending.appendAcknowledgement(target, host.applied(), log);
       }
-      if (route.isOutdated()) {
+      // A type that starts now must not receive messages whose discard is about to commit.
+      if (route.isOutdated() && discards.isEmpty()) {
         renewRoute(target);
       }
     }

@@ -1,6 +1,7 @@
 package io.tidemark.machine.internal.core.messaging;
 
 import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.MachineLogic;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.ResultCommand;
@@ -19,5 +20,15 @@ public record ReceivedMessage(String type, long asker, MessageEnvelope envelope)
     return ResultCommand.isOne(command)
         && MachineFailure.parsed(() -> ResultCommand.askerIn(command))
             != ResultCommand.askerOf(topic);
+  }
+
+  /**
+   * Returns the message that answers this request.
+   *
+   * @param receiverType the type of the state machine that has received the request
+   */
+  public MachineLogic.Message answer(String receiverType, Payload reply) {
+    Payload result = new ResultCommand(asker, receiverType, envelope.payload(), reply).toCommand();
+    return new MachineLogic.Message(type, envelope.from(), result, false);
   }
 }

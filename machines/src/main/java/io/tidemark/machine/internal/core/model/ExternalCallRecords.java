@@ -1,11 +1,20 @@
 package io.tidemark.machine.internal.core.model;
 
+import io.tidemark.machine.internal.core.call.ExternalCallEnding;
+import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
+import io.tidemark.machine.internal.core.call.ExternalCallProgress;
+import io.tidemark.machine.internal.core.call.StoredFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic.ExternalCallAction;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
 
 /**
- * Stores a call as a timer with a reserved key and no delay. A parked result replaces its call
- * under the same key, so one cancellation ends either (E9).
+ * Stores a call as a timer with a reserved key and no delay. The record is written again after each
+ * failed attempt, and a parked result or failure replaces it under the same key. So one tombstone
+ * ends the call at any stage (E9).
  */
 public final class ExternalCallRecords {
   private static final String PREFIX = "tidemark.call.";
@@ -16,10 +25,18 @@ public final class ExternalCallRecords {
   /** Precedes the type of a call that wants no result. */
   private static final String ONE_WAY = "one-way ";
 
+  /** Starts the keys that the runtime generates for calls without a name. */
+  private static final String GENERATED = "#";
+
   private ExternalCallRecords() {}
 
   /** Returns the application's key, or throws if it is not allowed. */
   public static String checked(String key) {
+    if (key.startsWith(GENERATED)) {
+      throw new IllegalArgumentException(
+          "the key '%.50s' of a call must not start with '#', which is reserved for generated keys"
+              .formatted(key));
+    }
     return MachineCall.checked("key of a call", key, MAX_KEY_LENGTH);
   }
 
@@ -38,12 +55,58 @@ public final class ExternalCallRecords {
     return timerKey.substring(PREFIX.length());
   }
 
-  public static TimerRecord of(String id, ExternalCallAction call, long nowMs) {
-    Payload request = call.request();
-    if (request != null && !call.wantsResult()) {
-      request = new Payload(ONE_WAY + request.type(), request.bytes());
+  /**
+   * Returns the records for the calls and cancellations of one step. Keys and IDs are derived from
+   * the step's revision, which a partition never uses twice, even after a restore (M21).
+   *
+   * @param origin identifies the cluster and the partition
+   */
+  public static List<TimerRecord> of(
+      List<ExternalCallAction> calls, MachineLogic.Context step, String origin, long nowMs) {
+    List<TimerRecord> records = new ArrayList<>(calls.size());
+    for (ExternalCallAction call : calls) {
+      String unique =
+          GENERATED + Long.toString(step.revision(), Character.MAX_RADIX) + "-" + records.size();
+      Payload request = call.request();
+      if (request != null && !call.wantsResult()) {
+        request = new Payload(ONE_WAY + request.type(), request.bytes());
+      }
+      var timer =
+          new MachineLogic.Timer(
+              PREFIX + (call.key().isEmpty() ? unique : call.key()), request, 0, -1);
+      if (request == null) {
+        records.add(
+            new TimerRecord(step.machineId(), timer, nowMs, null, ExternalCallEnding.CANCELLED));
+      } else {
+        UUID id = UUID.nameUUIDFromBytes((origin + unique).getBytes(StandardCharsets.UTF_8));
+        records.add(
+            new TimerRecord(step.machineId(), timer, nowMs, ExternalCallProgress.ofNew(id), null));
+      }
     }
-    return new TimerRecord(id, new MachineLogic.Timer(PREFIX + call.key(), request, 0, -1), nowMs);
+    return records;
+  }
+
+  /**
+   * Returns whether this record repeats an earlier call, with the failure of its latest attempt.
+   */
+  public static boolean isFailedCall(TimerRecord record) {
+    return isCall(record) && record.progress().hasFailed();
+  }
+
+  /** Returns the record that replaces the call at this offset after a failed attempt. */
+  public static TimerRecord afterFailure(
+      TimerRecord call, long offset, StoredFailure failure, ExternalCallPolicy policy, long nowMs) {
+    ExternalCallProgress before = call.progress();
+    var after =
+        new ExternalCallProgress(
+            before.id(),
+            before.hasFailed() ? before.firstOffset() : offset,
+            before.hasFailed() ? before.createdMs() : call.startedMs(),
+            failure.isFinal()
+                ? Long.MAX_VALUE
+                : nowMs + policy.backoffMs(failure.attempts(), offset + nowMs),
+            failure);
+    return new TimerRecord(call.id(), call.timer(), nowMs, after, null);
   }
 
   public static boolean isCall(TimerRecord record) {
@@ -63,10 +126,21 @@ public final class ExternalCallRecords {
         keyOf(record.timer().key()), new Payload(type, stored.bytes()), !isOneWay);
   }
 
-  public static TimerRecord resultOf(TimerRecord call, Payload reply) {
-    Payload result =
-        new ResultCommand(0, ResultCommand.OUTSIDE, callOf(call).request(), reply).toCommand();
+  /**
+   * Returns the timer that runs the call's result or failure handler.
+   *
+   * @param call a call, or its parked result
+   */
+  public static TimerRecord resultOf(TimerRecord call, Payload reply, long nowMs) {
+    Payload request =
+        isCall(call) ? callOf(call).request() : ResultCommand.of(call.timer().command()).request();
+    Payload result = new ResultCommand(0, ResultCommand.OUTSIDE, request, reply).toCommand();
+    // The last failure is left out, because there may be no room for it beside the reply.
     return new TimerRecord(
-        call.id(), new MachineLogic.Timer(call.timer().key(), result, 0, -1), call.startedMs());
+        call.id(),
+        new MachineLogic.Timer(call.timer().key(), result, 0, -1),
+        nowMs,
+        ExternalCallProgress.ofNew(call.progress().id()),
+        null);
   }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core.model;
 
+import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
+import io.tidemark.machine.internal.core.call.ExternalCallProgress;
 import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.util.List;
 import java.util.Map;
@@ -41,12 +43,13 @@ public interface MachineLogic<S> {
   /**
    * A change of a call to the outside.
    *
+   * @param key empty if the runtime is to generate one
    * @param request null cancels the call
    */
   record ExternalCallAction(String key, Payload request, boolean wantsResult) {}
 
-  /** How many attempts of the class with this name may run on a node (E11). */
-  record CallLimit(String name, int attempts) {}
+  /** A class of external calls, whose attempts share a concurrency limit on each node (E11). */
+  record CallClass(String name, ExternalCallPolicy policy) {}
 
   /** What a command does. The runtime applies the events, and then asks for the reply. */
   record Decision<S>(
@@ -99,7 +102,7 @@ public interface MachineLogic<S> {
   Decision<S> decide(S state, Payload command, Context context);
 
   /** Throws if this code cannot run the call. */
-  default CallLimit limitOf(Payload request) {
+  default CallClass callClassOf(Payload request) {
     throw new UnreadablePayloadException("type '%s' makes no calls".formatted(name()));
   }
 
@@ -109,7 +112,10 @@ public interface MachineLogic<S> {
    *
    * @return cancels the attempt, if that is possible
    */
-  default Runnable attempt(ExternalCallAction call, BiConsumer<Payload, Throwable> outcome) {
+  default Runnable attempt(
+      ExternalCallAction call,
+      ExternalCallProgress progress,
+      BiConsumer<Payload, Throwable> outcome) {
     throw new UnreadablePayloadException("type '%s' makes no calls".formatted(name()));
   }
 

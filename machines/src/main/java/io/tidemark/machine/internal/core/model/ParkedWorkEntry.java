@@ -11,7 +11,7 @@ import java.util.List;
  *
  * @param id of its machine
  * @param command the stored type of its command
- * @param attempts by this leader
+ * @param attempts by this leader, or for an external call by all leaders
  */
 public record ParkedWorkEntry(String id, String key, String command, long attempts, String reason) {
   /** A parked message is stored as a timer whose key starts with this prefix. */
@@ -23,6 +23,21 @@ public record ParkedWorkEntry(String id, String key, String command, long attemp
    */
   public static String shownKey(String timerKey, long offset) {
     return ExternalCallRecords.isKey(timerKey) ? timerKey + "@" + offset : timerKey;
+  }
+
+  /**
+   * A call keeps the key of its first record, so that an operator's request does not race with its
+   * retries.
+   */
+  public static String shownKey(TimerRecord work, long offset) {
+    return shownKey(
+        work.timer().key(),
+        ExternalCallRecords.isFailedCall(work) ? work.progress().firstOffset() : offset);
+  }
+
+  /** Returns whether a call's function has failed, as opposed to a step of the state machine. */
+  public boolean isExternalCall() {
+    return ExternalCallRecords.isKey(key) && !ResultCommand.isType(command);
   }
 
   public static String timerKey(String shownKey) {

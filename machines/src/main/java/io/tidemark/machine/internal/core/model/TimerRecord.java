@@ -3,6 +3,9 @@ package io.tidemark.machine.internal.core.model;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.machine.internal.core.call.ExternalCallEnding;
+import io.tidemark.machine.internal.core.call.ExternalCallProgress;
+import io.tidemark.machine.internal.core.call.StoredFailure;
 import java.nio.ByteBuffer;
 
 /**
@@ -10,10 +13,38 @@ import java.nio.ByteBuffer;
  * and needs no other record.
  *
  * @param startedMs on the partition's {@code MonotonicClusterTime}
+ * @param progress null unless the record holds an external call or its result
+ * @param ending null unless the record is the tombstone of an external call
  */
-public record TimerRecord(String id, MachineLogic.Timer timer, long startedMs) {
+public record TimerRecord(
+    String id,
+    MachineLogic.Timer timer,
+    long startedMs,
+    ExternalCallProgress progress,
+    ExternalCallEnding ending) {
   public static final char KIND = 't';
-  private static final int VERSION = 1;
+
+  /** Only records with the progress of a call are written in this version. */
+  private static final int VERSION = 2;
+
+  private static final int WITHOUT_PROGRESS = 1;
+
+  public TimerRecord(String id, MachineLogic.Timer timer, long startedMs) {
+    this(id, timer, startedMs, null, null);
+  }
+
+  /**
+   * Returns the timer that hands the failure of a discarded message to its sender, in the sender's
+   * own partition.
+   *
+   * @param offset at which the timer is appended, which makes its key unique
+   */
+  public static TimerRecord ofFailure(String id, ResultCommand failure, long offset, long nowMs) {
+    return new TimerRecord(
+        id,
+        new MachineLogic.Timer("tidemark.failure." + offset, failure.toCommand(), 0, -1),
+        nowMs);
+  }
 
   public static ByteBuffer keyOf(String id, String name) {
     return MachineRecords.key(KIND, id, name);
@@ -23,8 +54,18 @@ public record TimerRecord(String id, MachineLogic.Timer timer, long startedMs) {
     return keyOf(id, timer.key());
   }
 
+  /** Returns the tombstone that removes this timer once its command has run. */
   public TimerRecord cancellation() {
-    return new TimerRecord(id, new MachineLogic.Timer(timer.key(), null, -1, -1), startedMs);
+    if (progress == null || !ResultCommand.isOne(timer.command())) {
+      return endedAs(null);
+    }
+    StoredFailure failure = ResultCommand.of(timer.command()).failure();
+    return endedAs(failure == null ? ExternalCallEnding.RESULT : ExternalCallEnding.of(failure));
+  }
+
+  public TimerRecord endedAs(ExternalCallEnding how) {
+    return new TimerRecord(
+        id, new MachineLogic.Timer(timer.key(), null, -1, -1), startedMs, null, how);
   }
 
   /** Null for a cancellation. */
@@ -32,21 +73,31 @@ public record TimerRecord(String id, MachineLogic.Timer timer, long startedMs) {
     if (timer.command() == null) {
       return null;
     }
-    FieldWriter out = new FieldWriter().number(VERSION).number(startedMs);
+    FieldWriter out =
+        new FieldWriter().number(progress == null ? WITHOUT_PROGRESS : VERSION).number(startedMs);
     out.number(timer.delayMs()).number(timer.atMs());
+    if (progress != null) {
+      progress.writeTo(out);
+    }
     return timer.command().end(out.text(id).text(timer.key()));
   }
 
   /** The command is a view of the value. */
   public static TimerRecord read(ByteBuffer value) {
     FieldReader in = new FieldReader(value);
-    NewerFormatException.check("timer", (int) in.number(), VERSION);
+    int version = (int) in.number();
+    NewerFormatException.check("timer", version, VERSION);
     long startedMs = in.number();
     long delayMs = in.number();
     long atMs = in.number();
+    ExternalCallProgress progress = version == VERSION ? ExternalCallProgress.read(in) : null;
     String id = in.text();
     String key = in.text();
     return new TimerRecord(
-        id, new MachineLogic.Timer(key, Payload.read(in), delayMs, atMs), startedMs);
+        id,
+        new MachineLogic.Timer(key, Payload.read(in), delayMs, atMs),
+        startedMs,
+        progress,
+        null);
   }
 }

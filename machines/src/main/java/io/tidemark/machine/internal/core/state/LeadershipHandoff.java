@@ -204,7 +204,7 @@ public final class LeadershipHandoff {
     } else if (need instanceof RequiredCapability.Call it) {
       return MachineFailure.canRead(logic, it.message());
     } else if (need instanceof RequiredCapability.Attempt it) {
-      return MachineFailure.succeeds(() -> logic.limitOf(it.request()));
+      return MachineFailure.succeeds(() -> logic.callClassOf(it.request()));
     }
     throw new IllegalArgumentException("unexpected " + need);
   }

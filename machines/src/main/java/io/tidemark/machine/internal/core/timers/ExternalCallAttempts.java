@@ -1,40 +1,45 @@
 package io.tidemark.machine.internal.core.timers;
 
-import io.tidemark.common.ErrorCode;
+import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
+import io.tidemark.machine.internal.core.call.StoredFailure;
 import io.tidemark.machine.internal.core.model.ExternalCallRecords;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.RequiredCapability;
+import io.tidemark.machine.internal.core.model.ResultCommand;
+import io.tidemark.machine.internal.core.model.SerializedThrowable;
 import io.tidemark.machine.internal.core.model.TimerRecord;
-import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiConsumer;
+import java.util.UUID;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
- * Runs the attempts of one type's calls, within each class's limit (E8, E11). All partitions of a
- * node share it, and each bounds its waiting attempts. Its state changes only under the port's
- * lock, and the application's code never runs there.
+ * Runs the attempts of one type's external calls on a node, and enforces each class's timeout and
+ * concurrency limit (E8, E11). All partitions of the type share an instance, and each bounds its
+ * own waiting attempts. The state changes only under the port's lock, and the application's code
+ * never runs under that lock.
+ *
+ * <p>Invariant: an attempt that has started has exactly one outcome. It counts against the limit
+ * until its function has returned, and its stage has completed or been cancelled.
  */
 public final class ExternalCallAttempts {
-  private static final long TIMEOUT_NANOS = 30_000_000_000L;
-
-  /** Times the limit. So even in a busy class, a result may be four minutes late. */
-  private static final int LATE_FACTOR = 8;
+  /** A replica that is removed never reports the commit of its outcomes, so they expire. */
+  private static final long COMMIT_NANOS = 10_000_000_000L;
 
   /** The clock and the threads. The defaults are for a simulation, which has one thread. */
   public interface Port {
     /** Monotonic nanoseconds. */
     long now();
 
-    /** Each class gets one, so that a blocking class holds up no other. */
+    /** Each class gets its own executor, so that a blocking class holds up no other. */
     default Consumer<Runnable> newExecutor() {
       return Runnable::run;
     }
@@ -45,115 +50,220 @@ public final class ExternalCallAttempts {
   }
 
   /**
-   * The attempts of one class, oldest first.
+   * How an attempt has ended.
    *
-   * @param late cancel the stages that have timed out; each may still hold a connection
+   * @param reply the result, or a failure as in {@link ResultCommand#replyOf}
+   * @param thrown the failure's stack traces, which are not stored; may be empty
    */
-  private record Pool(
-      int limit,
-      Consumer<Runnable> executor,
-      Set<Attempt> waiting,
-      Set<Attempt> running,
-      Set<Runnable> late) {}
+  record Outcome(Payload reply, List<SerializedThrowable> thrown) {}
 
-  final class Attempt {
-    private final Pool pool;
-    private final TimerRecord call;
-    private BiConsumer<Payload, MachineFailure> outcome;
-    private long deadline;
-    private boolean isWithdrawn;
-    private boolean hasEnded;
-    private boolean hasTimedOut;
-    private Runnable cancel;
+  /** The attempts of one class, oldest first. */
+  private static final class Pool {
+    final Consumer<Runnable> executor;
+    final Set<Attempt> firstAttempts = new LinkedHashSet<>();
+    final Set<Attempt> retries = new LinkedHashSet<>();
+    final Set<Attempt> running = new LinkedHashSet<>();
 
-    /** A function that blocks keeps its place after the time-out, or threads would run out. */
-    private boolean hasReturned;
+    /** The calls whose function has not returned, although its attempt has timed out. */
+    final Set<UUID> blocked = new HashSet<>();
 
-    private Attempt(Pool pool, TimerRecord call) {
-      this.pool = pool;
-      this.call = call;
-    }
+    int runningRetries;
+    boolean lastWasRetry;
 
-    int limit() {
-      return pool.limit();
+    Pool(Consumer<Runnable> executor) {
+      this.executor = executor;
     }
 
     /**
-     * @param receiver gets a reply or a failure, on any thread. After a time-out, it may get
-     *     another
+     * First attempts and retries take turns, so that neither can starve the other. Returns null if
+     * none may start.
      */
-    void start(BiConsumer<Payload, MachineFailure> receiver) {
-      outcome = receiver;
-      if (!isWithdrawn) {
-        change(() -> pool.waiting().add(this));
+    Attempt takeNext(ExternalCallPolicy policy) {
+      boolean mayRetry = !retries.isEmpty() && runningRetries < policy.retryConcurrency();
+      if (running.size() >= policy.concurrency() || (!mayRetry && firstAttempts.isEmpty())) {
+        return null;
+      }
+      lastWasRetry = mayRetry && (firstAttempts.isEmpty() || !lastWasRetry);
+      Set<Attempt> queue = lastWasRetry ? retries : firstAttempts;
+      Attempt next = queue.iterator().next();
+      queue.remove(next);
+      running.add(next);
+      runningRetries += lastWasRetry ? 1 : 0;
+      return next;
+    }
+  }
+
+  /** One run of a call's function. */
+  final class Attempt {
+    final ExternalCallPolicy policy;
+    final TimerRecord call;
+
+    /** Null until the attempt has ended. */
+    volatile Outcome outcome;
+
+    private final Pool pool;
+    private Consumer<Outcome> receiver;
+    private long deadline;
+    private long endedAt;
+    private boolean hasStarted;
+    private boolean isReleased;
+    private boolean hasTimedOut;
+
+    /** Cancels the function's stage. Null until the function has returned. */
+    private Runnable cancel;
+
+    private Attempt(Pool pool, ExternalCallPolicy policy, TimerRecord call) {
+      this.pool = pool;
+      this.policy = policy;
+      this.call = call;
+    }
+
+    /** Queues the attempt. The consumer gets its outcome on any thread. */
+    void start(Consumer<Outcome> consumer) {
+      receiver = consumer;
+      if (port.locked(() -> pool.blocked.contains(call.progress().id()))) {
+        // Otherwise, the retries of one call that always blocks would use up its class's limit.
+        consumer.accept(
+            timeout("the function still blocks in an earlier attempt; give its client a timeout"));
+      } else if (port.locked(() -> !isReleased && queue().add(this))) {
+        startNext();
       }
     }
 
-    /** Has no effect once it runs. */
-    void withdraw() {
-      isWithdrawn = true;
-      change(() -> pool.waiting().remove(this));
+    private Set<Attempt> queue() {
+      return call.progress().hasFailed() ? pool.retries : pool.firstAttempts;
+    }
+
+    /** Prevents the attempt from starting. Returns false if it is too late for that. */
+    boolean withdraw() {
+      return port.locked(
+          () -> {
+            queue().remove(this);
+            isReleased |= !hasStarted;
+            return !hasStarted;
+          });
+    }
+
+    /**
+     * Notes that the outcome is committed or no longer needed, so that a shutdown need not wait for
+     * it.
+     */
+    void release() {
+      port.locked(
+          () -> {
+            isReleased = true;
+            queue().remove(this);
+            return uncommitted.remove(this);
+          });
+    }
+
+    private void startNext() {
+      Attempt next =
+          port.locked(
+              () -> {
+                Attempt it = isDraining ? null : pool.takeNext(policy);
+                if (it != null) {
+                  it.hasStarted = true;
+                  it.deadline = port.now() + it.policy.timeoutMs() * 1_000_000;
+                }
+                return it;
+              });
+      if (next != null) {
+        pool.executor.accept(next::run);
+      }
     }
 
     private void run() {
-      try {
-        String name = TimerCrashGuard.nameOf(logic.name(), call.id(), call.timer().key());
-        guard.requireAllowed(name);
-        guard.run(name, this::runFunction);
-      } catch (MachineFailure e) {
-        end(null, e);
-      }
-      change(() -> hasReturned = true);
+      guard.run(nameOf(call), this::runFunction);
     }
 
     private void runFunction() {
-      try {
-        cancel =
-            logic.attempt(
-                ExternalCallRecords.callOf(call),
-                (reply, thrown) -> end(reply, thrown == null ? null : MachineFailure.from(thrown)));
-      } catch (Throwable e) {
-        throw MachineFailure.from(e);
+      Runnable cancellation = invoke();
+      boolean hasEnded =
+          port.locked(
+              () -> {
+                cancel = cancellation;
+                return outcome != null;
+              });
+      if (hasEnded) {
+        vacate();
       }
     }
 
-    private void end(Payload reply, MachineFailure failure) {
-      outcome.accept(reply, failure);
-      change(() -> hasEnded = true);
+    private Runnable invoke() {
+      try {
+        return logic.attempt(
+            ExternalCallRecords.callOf(call),
+            call.progress(),
+            (reply, thrown) ->
+                end(thrown == null ? new Outcome(reply, List.of()) : failure(thrown), false));
+      } catch (Throwable e) {
+        end(failure(e), false);
+        return () -> {};
+      }
     }
 
     private void timeOut() {
-      outcome.accept(
-          null,
-          new MachineFailure(
-              ErrorCode.REQUEST_TIMED_OUT, "its function gave no result within 30 s"));
-      change(() -> hasTimedOut = true);
+      end(
+          timeout(
+              "the function gave no result within %s ms; if it needs longer, raise RetryPolicy.withTimeout"
+                  .formatted(policy.timeoutMs())),
+          true);
     }
 
-    /** Each change lets at most one more attempt start. */
-    private void change(Runnable change) {
-      Attempt next = port.locked(() -> nextAfter(change));
-      if (next != null) {
-        pool.executor().accept(next::run);
-      }
+    private Outcome timeout(String message) {
+      TimeoutException timeout = new TimeoutException(message);
+      // The runtime's own frames would only mislead the operator.
+      timeout.setStackTrace(new StackTraceElement[0]);
+      return failure(timeout);
     }
 
-    private Attempt nextAfter(Runnable change) {
-      change.run();
-      if (hasEnded && hasReturned) {
-        pool.running().remove(this);
-        pool.late().remove(cancel);
-      } else if (hasTimedOut && hasReturned && pool.running().remove(this)) {
-        pool.late().add(cancel);
+    private Outcome failure(Throwable thrown) {
+      MachineFailure described = MachineFailure.from(thrown);
+      StoredFailure.Kind kind = policy.classify(call.progress().failedAttempts() + 1, thrown);
+      StoredFailure stored =
+          call.progress().nextFailure(kind, thrown.getClass().getName(), described.getMessage());
+      return new Outcome(ResultCommand.replyOf(stored), described.thrown);
+    }
+
+    private void end(Outcome ending, boolean isTimeout) {
+      port.locked(() -> stepsAfter(ending, isTimeout)).forEach(Runnable::run);
+    }
+
+    /** Accepts the first outcome, and returns what must follow outside the lock. */
+    private List<Runnable> stepsAfter(Outcome ending, boolean isTimeout) {
+      if (outcome != null) {
+        return List.of();
       }
-      if (pool.waiting().isEmpty() || pool.running().size() == pool.limit()) {
-        return null;
+      outcome = ending;
+      hasTimedOut = isTimeout;
+      endedAt = port.now();
+      if (!isReleased) {
+        uncommitted.add(this);
       }
-      Attempt next = pool.waiting().iterator().next();
-      pool.waiting().remove(next);
-      pool.running().add(next);
-      next.deadline = port.now() + TIMEOUT_NANOS;
-      return next;
+      Runnable report = () -> receiver.accept(ending);
+      if (cancel == null) {
+        if (isTimeout) {
+          pool.blocked.add(call.progress().id());
+        }
+        return List.of(report);
+      }
+      // A cancellation runs the application's callbacks, which must not hold up a partition.
+      return List.of(report, isTimeout ? () -> pool.executor.accept(this::vacate) : this::vacate);
+    }
+
+    /** Runs once, when the function has returned and the attempt has an outcome. */
+    private void vacate() {
+      if (hasTimedOut) {
+        cancel.run();
+      }
+      port.locked(
+          () -> {
+            pool.runningRetries -= call.progress().hasFailed() ? 1 : 0;
+            pool.blocked.remove(call.progress().id());
+            return pool.running.remove(this);
+          });
+      startNext();
     }
   }
 
@@ -162,6 +272,13 @@ public final class ExternalCallAttempts {
   private final Port port;
   private final Map<String, Pool> pools = new LinkedHashMap<>();
 
+  /**
+   * The attempts whose outcome is not in the committed log yet, in the order in which they ended.
+   */
+  private final Set<Attempt> uncommitted = new LinkedHashSet<>();
+
+  private boolean isDraining;
+
   public ExternalCallAttempts(MachineLogic<?> logic, TimerCrashGuard guard, Port port) {
     this.logic = logic;
     this.guard = guard;
@@ -169,68 +286,65 @@ public final class ExternalCallAttempts {
   }
 
   /**
-   * @throws MachineFailure if this code cannot run the call, or not now
+   * @throws MachineFailure if this node cannot run the call, which does not count as an attempt
    */
   Attempt prepare(TimerRecord call) {
-    Attempt attempt = newAttempt(call);
-    if (port.locked(() -> mustAwaitEarlier(attempt))) {
-      throw new MachineFailure(
-          ErrorCode.REQUEST_TIMED_OUT,
-          "its function still blocks in an earlier attempt; give it a time-out");
-    }
-    return attempt;
-  }
-
-  private Attempt newAttempt(TimerRecord call) {
+    guard.requireAllowed(nameOf(call));
     Payload request = ExternalCallRecords.callOf(call).request();
     try {
-      var limit = MachineFailure.guarded(() -> logic.limitOf(request));
-      return new Attempt(port.locked(() -> poolOf(limit)), call);
+      var callClass = MachineFailure.guarded(() -> logic.callClassOf(request));
+      Pool pool =
+          port.locked(
+              () -> pools.computeIfAbsent(callClass.name(), it -> new Pool(port.newExecutor())));
+      return new Attempt(pool, callClass.policy(), call);
     } catch (MachineFailure e) {
       throw new MachineFailure(
           e.error, e.getMessage(), new RequiredCapability.Attempt(request.copy()), e.thrown);
     }
   }
 
-  private Pool poolOf(MachineLogic.CallLimit limit) {
-    return pools.computeIfAbsent(
-        limit.name(),
-        it ->
-            new Pool(
-                limit.attempts(),
-                port.newExecutor(),
-                new LinkedHashSet<>(),
-                new LinkedHashSet<>(),
-                new LinkedHashSet<>()));
+  private String nameOf(TimerRecord call) {
+    return TimerCrashGuard.nameOf(logic.name(), call.id(), call.timer().key());
   }
 
-  /** Otherwise the retries of one call that always blocks would take all places of its class. */
-  private boolean mustAwaitEarlier(Attempt retry) {
-    List<Attempt> blocked = overdue(retry.pool).filter(it -> !it.hasReturned).toList();
-    return 2 * blocked.size() >= retry.limit()
-        && blocked.stream().anyMatch(it -> it.call.equals(retry.call));
+  /** Returns whether this release has the handler for a call's result or failure. */
+  boolean hasHandler(TimerRecord result) {
+    return MachineFailure.canRead(logic, result.timer().command());
   }
 
-  void timePassed() {
-    port.locked(this::dueSteps).forEach(Runnable::run);
+  /**
+   * Stops starting attempts for good, and returns how many attempts another leader would repeat if
+   * this node stopped now.
+   */
+  public long drain() {
+    return port.locked(
+        () -> {
+          isDraining = true;
+          return uncommitted.size()
+              + pools.values().stream()
+                  .flatMap(it -> it.running.stream())
+                  .filter(it -> it.outcome == null && !it.isReleased)
+                  .count();
+        });
   }
 
-  private List<Runnable> dueSteps() {
-    List<Runnable> steps = new ArrayList<>();
-    for (Pool pool : pools.values()) {
-      overdue(pool)
-          .filter(it -> !it.hasEnded && !it.hasTimedOut)
-          .forEach(it -> steps.add(it::timeOut));
-      while (pool.late().size() > LATE_FACTOR * pool.limit()) {
-        Runnable oldest = pool.late().iterator().next();
-        pool.late().remove(oldest);
-        steps.add(() -> pool.executor().accept(oldest));
-      }
+  /** Followers call it, too, because attempts outlast the leadership that started them. */
+  public void timePassed() {
+    port.locked(this::expire).forEach(Attempt::timeOut);
+  }
+
+  private List<Attempt> expire() {
+    if (pools.isEmpty()) {
+      return List.of();
     }
-    return steps;
-  }
-
-  private Stream<Attempt> overdue(Pool pool) {
-    return pool.running().stream().takeWhile(it -> port.now() - it.deadline >= 0);
+    long now = port.now();
+    uncommitted.stream()
+        .takeWhile(it -> now - it.endedAt >= COMMIT_NANOS)
+        .toList()
+        .forEach(uncommitted::remove);
+    return pools.values().stream()
+        .flatMap(pool -> pool.running.stream().takeWhile(it -> now - it.deadline >= 0))
+        .filter(it -> it.outcome == null)
+        .toList();
   }
 }

@@ -1,19 +1,29 @@
 package io.tidemark.machine.internal.core.timers;
 
+import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.machine.internal.core.call.ExternalCallEnding;
+import io.tidemark.machine.internal.core.call.ExternalCallProgress;
+import io.tidemark.machine.internal.core.call.StoredFailure;
+import io.tidemark.machine.internal.core.model.ExternalCallRecords;
 import io.tidemark.machine.internal.core.model.MachineFailure;
-import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MonotonicClusterTime;
+import io.tidemark.machine.internal.core.model.ResultCommand;
+import io.tidemark.machine.internal.core.model.SerializedThrowable;
 import io.tidemark.machine.internal.core.model.TimerRecord;
+import io.tidemark.machine.internal.core.timers.ExternalCallAttempts.Outcome;
 import io.tidemark.machine.internal.core.timers.TimerRecordReader.Read;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * Starts the attempts of a leader's committed calls, and hands their outcomes to {@link
- * TimerScheduler} (E8 to E11). It lives for one epoch. Each class has its own queue, and only the
- * calls that could run soon are in the heap.
+ * TimerScheduler} (E8 to E11). It lives for one epoch. Each class has one queue for first attempts
+ * and one for retries, and only the calls that could run soon are in the heap.
  *
  * <p>Invariant: an outcome counts only while its call's record is the last appended one of its key.
  */
@@ -38,7 +48,18 @@ final class ExternalCallScheduler {
   interface Owner {
     boolean isCurrent(Read read);
 
-    void answered(TimerIndexEntry due, TimerRecord call, Payload reply);
+    long nowMs(TimerIndexEntry.Kind kind);
+
+    /**
+     * Runs the handler of a result or a failure, whose effects commit with the call's removal (E9).
+     */
+    void deliver(TimerIndexEntry due, TimerRecord result);
+
+    /** Appends a record in a group of its own, and returns its offset. */
+    long appendAlone(TimerRecord change);
+
+    /** Lists a call whose record contains a failure, and queues it for its stored retry time. */
+    void awaitRetry(TimerIndexEntry due, TimerRecord call, List<SerializedThrowable> thrown);
 
     void park(Read read, MachineFailure failure);
 
@@ -46,8 +67,8 @@ final class ExternalCallScheduler {
   }
 
   /**
-   * The calls of one class, from the read of each until it fails or its end is committed. So a
-   * leader that is cut off soon stops: its successor repeats all that it does.
+   * The calls of one queue, from the read of each until its outcome is committed. So a leader that
+   * is cut off soon stops: its successor repeats all that it does.
    */
   private static final class Window {
     /** The first readable call tells the real one. */
@@ -63,7 +84,10 @@ final class ExternalCallScheduler {
     /** Null while the record is read. */
     private ExternalCallAttempts.Attempt attempt;
 
-    private boolean isAnswered;
+    /** The offset of the record that stores the attempt's failure, or −1. */
+    private long failureOffset = -1;
+
+    private List<SerializedThrowable> thrown = List.of();
 
     InFlightCall(TimerIndexEntry due) {
       this.due = due;
@@ -80,11 +104,21 @@ final class ExternalCallScheduler {
   /** By offset. */
   private final Map<Long, InFlightCall> flights = new HashMap<>();
 
-  private int lastClass;
-  private boolean isClosed;
+  private final FormerLeaderPoll formerLeaders;
+
+  /** Calls below this offset were inherited from former leaders. */
+  private final long firstOwnOffset;
+
+  private int lastQueue;
 
   ExternalCallScheduler(
-      ReplicatedStateContext host, Owner owner, MachineTimers timers, Runner runner) {
+      ReplicatedStateContext host,
+      Owner owner,
+      MachineTimers timers,
+      Runner runner,
+      long firstOwnOffset) {
+    this.firstOwnOffset = firstOwnOffset;
+    this.formerLeaders = new FormerLeaderPoll(host, timers.formerAttempts, owner::fireDue);
     this.host = host;
     this.owner = owner;
     this.timers = timers;
@@ -99,14 +133,19 @@ final class ExternalCallScheduler {
       attempt(read);
       readDue(nowMs);
     }
+    formerLeaders.advance();
   }
 
-  /** The classes take turns. */
+  private int queues() {
+    return 2 * timers.calls.classes();
+  }
+
+  /** The queues take turns. */
   private void readDue(long nowMs) {
-    int classes = timers.calls.classes();
-    for (int idle = 0; idle < classes && reads.hasRoom(); ) {
-      lastClass = lastClass % classes + 1;
-      TimerIndexEntry due = next(lastClass, nowMs);
+
+    for (int idle = 0; idle < queues() && reads.hasRoom(); ) {
+      lastQueue = (lastQueue + 1) % queues();
+      TimerIndexEntry due = next(lastQueue, nowMs);
       idle = due == null ? idle + 1 : 0;
       if (due != null) {
         take(due);
@@ -121,109 +160,199 @@ final class ExternalCallScheduler {
     count(due, 1);
   }
 
-  /** Null unless a call of the class may start by that time. */
-  private TimerIndexEntry next(int callClass, long byMs) {
-    Window window = windowOf(callClass);
+  /** Null unless a call of the queue may start by that time. */
+  private TimerIndexEntry next(int queue, long byMs) {
+    Window window = windowOf(queue);
     boolean hasRoom =
         window.calls < window.limit
             && (window.bytes < ASSURED_BYTES || timers.hasRoom(window.bytes));
-    TimerIndexEntry first = hasRoom ? timers.firstCall(callClass) : null;
+    TimerIndexEntry first = hasRoom ? timers.firstCall(queue) : null;
     return first != null && first.atMs() <= byMs ? first : null;
   }
 
-  private Window windowOf(int callClass) {
-    while (windows.size() < callClass) {
+  private Window windowOf(int queue) {
+    while (windows.size() <= queue) {
       windows.add(new Window());
     }
-    return windows.get(callClass - 1);
+    return windows.get(queue);
   }
 
   private void count(TimerIndexEntry due, int change) {
     long bytes = change * ((long) FLIGHT_BYTES + due.bytes());
-    windowOf(due.callClass()).calls += change;
-    windowOf(due.callClass()).bytes += bytes;
+    windowOf(due.callQueue()).calls += change;
+    windowOf(due.callQueue()).bytes += bytes;
     timers.hold(bytes);
   }
 
   private void attempt(Read read) {
     InFlightCall flight = flights.get(read.due.offset());
-    if (flight == null
-        || flight.isAnswered
-        || !flight.due.equals(read.due)
-        || !owner.isCurrent(read)) {
+    if (flight == null || !isCurrent(flight, read)) {
       return;
     }
     try {
       flight.attempt = runner.attempts().prepare(read.timerOrFail());
-      host.launch(
-          inbox ->
-              flight.attempt.start(
-                  (reply, failure) -> inbox.accept(() -> ended(flight, read, reply, failure))));
-      windowOf(read.due.callClass()).limit = flight.attempt.limit() + COMMITTING;
     } catch (MachineFailure e) {
       runner.cannotAttempt(e);
-      failed(flight, read, e);
-    }
-  }
-
-  private void ended(InFlightCall flight, Read read, Payload reply, MachineFailure failure) {
-    if (failure != null) {
-      failed(flight, read, failure);
-    } else if (!isClosed) {
-      answered(read, reply);
-    }
-    owner.fireDue();
-  }
-
-  private void failed(InFlightCall flight, Read read, MachineFailure failure) {
-    if (!flight.isAnswered && flight.equals(flights.get(read.due.offset()))) {
-      owner.park(read, failure);
-    }
-  }
-
-  /** The reply of an attempt that has timed out counts, too. Otherwise a slow call never ends. */
-  private void answered(Read read, Payload reply) {
-    TimerIndexEntry due = timers.find(read.timer.key());
-    if (due == null || due.offset() != read.due.offset()) {
+      owner.park(read, e);
       return;
     }
-    if (!timers.isTaken(due)) {
-      take(due);
-    }
-    InFlightCall flight = flights.get(due.offset());
-    if (flight != null && !flight.isAnswered) {
-      flight.isAnswered = true;
-      owner.answered(due, read.timer, reply);
+    windowOf(read.due.callQueue()).limit = flight.attempt.policy.concurrency() + COMMITTING;
+    ExternalCallProgress progress = read.timer.progress();
+    if (progress.hasFailed() && !isRetryDue(read)) {
+      // This release may have the failure handler that an earlier release lacked.
+      if (!deliverIfFinal(flight, progress.lastFailure())) {
+        owner.awaitRetry(read.due, read.timer, List.of());
+      }
+    } else if (read.due.offset() >= firstOwnOffset) {
+      launch(flight, read);
+    } else {
+      formerLeaders.add(
+          new FormerLeaderAttempts.CallRef(read.due.offset(), progress.id()),
+          outcome -> {
+            if (outcome == null) {
+              launch(flight, read);
+            } else {
+              ended(flight, read, outcome);
+            }
+          });
     }
   }
 
-  /** Makes room for the next call of its class. */
+  private boolean isCurrent(InFlightCall flight, Read read) {
+    return flight.equals(flights.get(read.due.offset()))
+        && flight.due.equals(read.due)
+        && owner.isCurrent(read);
+  }
+
+  /**
+   * A new leader finds failed calls among the first attempts, and must move them to the queue of
+   * retries first.
+   */
+  private boolean isRetryDue(Read read) {
+    return read.due.isRetryRequested()
+        || (read.due.failures() > 0 && read.timer.progress().retryAtMs() <= nowMs());
+  }
+
+  private long nowMs() {
+    return owner.nowMs(TimerIndexEntry.Kind.RETRY);
+  }
+
+  private void launch(InFlightCall flight, Read read) {
+    Consumer<Outcome> then =
+        outcome -> {
+          ended(flight, read, outcome);
+          owner.fireDue();
+        };
+    host.launch(inbox -> flight.attempt.start(outcome -> inbox.accept(() -> then.accept(outcome))));
+  }
+
+  private void ended(InFlightCall flight, Read read, Outcome outcome) {
+    if (!isCurrent(flight, read)) {
+      return;
+    }
+    TimerRecord call = read.timer;
+    StoredFailure failure = ResultCommand.failureIn(outcome.reply());
+    if (failure != null) {
+      flight.thrown = outcome.thrown();
+      failed(flight, failure);
+    } else if (ExternalCallRecords.callOf(call).wantsResult()) {
+      succeeded(flight, ExternalCallRecords.resultOf(call, outcome.reply(), nowMs()));
+    } else {
+      owner.appendAlone(call.endedAs(ExternalCallEnding.RESULT));
+    }
+  }
+
+  /** A result must fit into a record, because it is parked if its handler fails. */
+  private void succeeded(InFlightCall flight, TimerRecord result) {
+    long bytes =
+        (long) MachineRecords.RECORD_BYTES + result.key().remaining() + result.value().remaining();
+    if (bytes <= host.maxBytes()) {
+      owner.deliver(flight.due, result);
+    } else {
+      failed(flight, flight.attempt.call.progress().resultTooLarge(bytes, host.maxBytes()));
+    }
+  }
+
+  private void failed(InFlightCall flight, StoredFailure failure) {
+    if (!deliverIfFinal(flight, failure)) {
+      flight.failureOffset =
+          owner.appendAlone(
+              ExternalCallRecords.afterFailure(
+                  flight.attempt.call,
+                  flight.due.offset(),
+                  failure,
+                  flight.attempt.policy,
+                  nowMs()));
+    }
+  }
+
+  /** Returns false if the call remains, because it is retried or has no failure handler. */
+  private boolean deliverIfFinal(InFlightCall flight, StoredFailure failure) {
+    if (!failure.isFinal()) {
+      return false;
+    }
+    TimerRecord result =
+        ExternalCallRecords.resultOf(flight.attempt.call, ResultCommand.replyOf(failure), nowMs());
+    boolean hasHandler = runner.attempts().hasHandler(result);
+    if (hasHandler) {
+      owner.deliver(flight.due, result);
+    }
+    return hasHandler;
+  }
+
+  /** Called when a committed record has replaced or removed a timer or a call. */
+  void replaced(TimerIndexEntry old, Record record) {
+    InFlightCall flight = flights.get(old.offset());
+    remove(old);
+    if (flight != null && flight.failureOffset == record.offset()) {
+      owner.awaitRetry(timers.find(record.key()), TimerRecord.read(record.value()), flight.thrown);
+    }
+  }
+
+  /** Makes room for the next call of its queue. */
   void remove(TimerIndexEntry due) {
     InFlightCall flight = flights.remove(due.offset());
     if (flight != null) {
-      count(due, -1);
+      count(flight.due, -1);
+      formerLeaders.remove(due.offset());
       if (flight.attempt != null) {
-        flight.attempt.withdraw();
+        flight.attempt.release();
       }
     }
   }
 
   void timePassed() {
     reads.timePassed();
-    runner.attempts().timePassed();
+  }
+
+  /** Returns when the next backoff ends, in monotonic cluster time. */
+  long nextRetryMs() {
+    long earliest = MonotonicClusterTime.NEVER;
+    for (int queue = 0; queue < queues(); queue++) {
+      TimerIndexEntry first = timers.firstCall(queue);
+      if (first != null && first.failures() > 0 && !first.isEndless()) {
+        earliest = Math.min(earliest, first.atMs());
+      }
+    }
+    return earliest;
   }
 
   boolean isDueBy(long ms) {
-    for (int callClass = 1; callClass <= timers.calls.classes(); callClass++) {
-      if (next(callClass, ms) != null) {
+    for (int queue = 0; queue < queues(); queue++) {
+      if (next(queue, ms) != null) {
         return true;
       }
     }
-    return !reads.isEmpty();
+    return !reads.isEmpty() || !formerLeaders.isEmpty();
   }
 
   void close() {
-    isClosed = true;
-    List.copyOf(flights.values()).forEach(it -> remove(it.due));
+    for (InFlightCall flight : List.copyOf(flights.values())) {
+      if (flight.attempt != null && !flight.attempt.withdraw()) {
+        timers.formerAttempts.add(flight.due.offset(), flight.attempt);
+        flight.attempt = null;
+      }
+      remove(flight.due);
+    }
   }
 }

@@ -35,6 +35,7 @@ public final class MachineTimers {
 
   final ShortTimerCache recent;
   public final PendingExternalCalls calls = new PendingExternalCalls();
+  public final FormerLeaderAttempts formerAttempts = new FormerLeaderAttempts();
 
   private final StreamIndex index;
   private final MonotonicClusterTime stopwatch;
@@ -85,11 +86,12 @@ public final class MachineTimers {
   }
 
   private EarliestTimersQueue queueOf(TimerIndexEntry due) {
-    return due.isCall() ? queueOf(due.callClass()) : queues.get(due.kind());
+    return due.isCall() ? queueOf(due.callQueue()) : queues.get(due.kind());
   }
 
-  private EarliestTimersQueue queueOf(int callClass) {
-    return callQueues.computeIfAbsent(callClass, own -> newQueue(it -> it.callClass() == own));
+  private EarliestTimersQueue queueOf(int callQueue) {
+    return callQueues.computeIfAbsent(
+        callQueue, own -> newQueue(it -> it.isCall() && it.callQueue() == own));
   }
 
   private void forEach(Predicate<TimerIndexEntry> has, Consumer<TimerIndexEntry> visitor) {
@@ -121,6 +123,7 @@ public final class MachineTimers {
       recent.remove(old.offset());
       if (old.isCall()) {
         calls.remove(old.offset());
+        formerAttempts.remove(old.offset());
       }
     }
     if (ExternalCallRecords.isRecordKey(record.key())) {
@@ -190,8 +193,8 @@ public final class MachineTimers {
   }
 
   /** Null without one. */
-  TimerIndexEntry firstCall(int callClass) {
-    return queueOf(callClass).first();
+  TimerIndexEntry firstCall(int callQueue) {
+    return queueOf(callQueue).first();
   }
 
   boolean isTaken(TimerIndexEntry due) {

@@ -1,6 +1,7 @@
 package io.tidemark.machine.internal.core.timers;
 
 import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.machine.internal.core.model.ExternalCallRecords;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineView.Progress;
 import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
@@ -8,6 +9,7 @@ import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.SerializedThrowable;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -38,13 +40,16 @@ public final class ParkedWorkList {
     // Many timers usually fail for one reason, and share its text.
     lastReason = reason.equals(lastReason) ? lastReason : reason;
     Entry before = byOffset.get(due.offset());
-    long attempts = 1 + (before == null ? due.failures() : before.work().attempts());
+    long attempts =
+        timer != null && ExternalCallRecords.isFailedCall(timer)
+            ? timer.progress().failedAttempts()
+            : 1 + (before == null ? due.failures() : before.work().attempts());
     ParkedWorkEntry shown =
         timer == null
             ? new ParkedWorkEntry("?", "?", "?", attempts, lastReason)
             : new ParkedWorkEntry(
                 timer.id(),
-                ParkedWorkEntry.shownKey(timer.timer().key(), due.offset()),
+                ParkedWorkEntry.shownKey(timer, due.offset()),
                 timer.timer().command().type(),
                 attempts,
                 lastReason);
@@ -55,11 +60,15 @@ public final class ParkedWorkList {
     if (byOffset.size() > MAX_LISTED) {
       byOffset.remove(byOffset.keySet().iterator().next());
     }
-    if (attempts == 1 && host.now() >= warnAt) {
+    if ((attempts == 1 || due.isEndless()) && host.now() >= warnAt) {
       warnAt = host.now() + WARN_NANOS;
       host.warn(
-          "%s of machine '%s' failed. It is parked and retried; 'tidemark machine' lists all such work: %s"
-              .formatted(ParkedWorkEntry.nameOf(shown.key()), shown.id(), reason));
+          "%s of machine '%s' failed. It is parked%s; 'tidemark machine' lists all such work: %s"
+              .formatted(
+                  ParkedWorkEntry.nameOf(shown.key()),
+                  shown.id(),
+                  due.isEndless() ? "" : " and retried",
+                  reason));
     }
   }
 
@@ -94,8 +103,11 @@ public final class ParkedWorkList {
     return byOffset.isEmpty() ? null : byOffset.values().iterator().next().work();
   }
 
+  public List<ParkedWorkEntry> entries() {
+    return byOffset.values().stream().map(Entry::work).toList();
+  }
+
   Payload encode() {
-    return ParkedWorkEntry.encode(
-        byOffset.values().stream().map(Entry::work).toList(), host.maxBytes());
+    return ParkedWorkEntry.encode(entries(), host.maxBytes());
   }
 }

@@ -1,15 +1,19 @@
 package io.tidemark.machine.internal.core.timers;
 
+import io.tidemark.machine.internal.core.call.ExternalCallProgress;
 import io.tidemark.machine.internal.core.model.TimerRecord;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** The classes and the ages of a partition's committed calls. The timers' index has the calls. */
 public final class PendingExternalCalls {
   private static final long COHORT_MS = 1_000;
   private static final int COHORT_BYTES = 90;
+  private static final int ORIGIN_BYTES = 140;
 
   /** The calls that began within a second. */
   private static final class Cohort {
@@ -21,6 +25,15 @@ public final class PendingExternalCalls {
     }
   }
 
+  /** Where and when a call began whose record has been written again after a failed attempt. */
+  private record Origin(long offset, long createdMs) {}
+
+  /** By the offset of the call's current record. These calls are in no cohort. */
+  private final Map<Long, Origin> origins = new HashMap<>();
+
+  private final TreeSet<Origin> originsByAge =
+      new TreeSet<>(Comparator.comparingLong(Origin::offset));
+
   private final Map<String, Integer> classes = new HashMap<>();
 
   /** By the offset of the first call. */
@@ -30,10 +43,24 @@ public final class PendingExternalCalls {
 
   /** Returns the number of the call's class. Classes beyond the limit share the last number. */
   int add(TimerRecord call, long offset) {
-    if (size++ == 0 || call.startedMs() - cohorts.lastEntry().getValue().startedMs >= COHORT_MS) {
-      cohorts.put(offset, new Cohort(call.startedMs()));
+    ExternalCallProgress progress = call.progress();
+    if (progress == null) {
+      throw new IllegalStateException(
+          "The external call at offset %s has no ID, because a development build with an older storage format wrote it. Start with empty data directories."
+              .formatted(offset));
     }
-    cohorts.lastEntry().getValue().calls++;
+    size++;
+    if (progress.hasFailed()) {
+      Origin origin = new Origin(progress.firstOffset(), progress.createdMs());
+      origins.put(offset, origin);
+      originsByAge.add(origin);
+    } else {
+      if (cohorts.isEmpty()
+          || call.startedMs() - cohorts.lastEntry().getValue().startedMs >= COHORT_MS) {
+        cohorts.put(offset, new Cohort(call.startedMs()));
+      }
+      cohorts.lastEntry().getValue().calls++;
+    }
     String type = call.timer().command().type();
     if (classes.size() < TimerIndexEntry.MAX_CALL_CLASS) {
       classes.putIfAbsent(type, classes.size() + 1);
@@ -43,10 +70,21 @@ public final class PendingExternalCalls {
 
   void remove(long offset) {
     size--;
+    Origin origin = origins.remove(offset);
+    if (origin != null) {
+      originsByAge.remove(origin);
+      return;
+    }
     Map.Entry<Long, Cohort> cohort = cohorts.floorEntry(offset);
     if (--cohort.getValue().calls == 0) {
       cohorts.remove(cohort.getKey());
     }
+  }
+
+  /** Returns the offset of the first record of the work whose current record is at this offset. */
+  long firstOffsetOf(long offset) {
+    Origin origin = origins.get(offset);
+    return origin == null ? offset : origin.offset();
   }
 
   /** Their numbers begin at 1. */
@@ -59,13 +97,14 @@ public final class PendingExternalCalls {
   }
 
   long bytes() {
-    return (long) COHORT_BYTES * cohorts.size();
+    return (long) COHORT_BYTES * cohorts.size() + (long) ORIGIN_BYTES * origins.size();
   }
 
   public ExternalCallsStatus status(long nowMs) {
-    return size == 0
-        ? ExternalCallsStatus.NONE
-        : new ExternalCallsStatus(
-            size, Math.max(0, nowMs - cohorts.firstEntry().getValue().startedMs));
+    long oldestMs =
+        Math.min(
+            cohorts.isEmpty() ? nowMs : cohorts.firstEntry().getValue().startedMs,
+            originsByAge.isEmpty() ? nowMs : originsByAge.first().createdMs());
+    return new ExternalCallsStatus(size, Math.max(0, nowMs - oldestMs));
   }
 }

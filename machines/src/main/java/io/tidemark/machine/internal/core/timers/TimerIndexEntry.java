@@ -29,6 +29,10 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
   }
 
   static TimerIndexEntry of(TimerRecord it, long offset, int bytes) {
+    if (it.progress() != null) {
+      // The result or failure of a call has no delay to wait for.
+      return new TimerIndexEntry(bitsOf(it.startedMs(), bytes), offset);
+    }
     boolean hasTime = it.timer().atMs() >= 0;
     // The start was rounded down, and a delay must never end early.
     long atMs =
@@ -78,6 +82,19 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
   /** Its number in {@link PendingExternalCalls}; 0 for all but calls. */
   int callClass() {
     return (int) (bits >> CLASS_SHIFT) & MAX_CALL_CLASS;
+  }
+
+  /**
+   * Each class of calls has two queues, numbered from 0: one for first attempts, and one for
+   * retries.
+   */
+  int callQueue() {
+    return 2 * (callClass() - 1) + Integer.signum(failures());
+  }
+
+  /** Returns whether an operator has asked to retry this parked work now. */
+  boolean isRetryRequested() {
+    return failures() > 0 && atMs() == 0;
   }
 
   boolean isCall() {

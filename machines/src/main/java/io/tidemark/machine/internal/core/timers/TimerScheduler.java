@@ -1,11 +1,14 @@
 package io.tidemark.machine.internal.core.timers;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.Header;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.machine.internal.core.call.ExternalCallEnding;
+import io.tidemark.machine.internal.core.call.StoredFailure;
 import io.tidemark.machine.internal.core.model.ExternalCallRecords;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineFailure;
@@ -14,7 +17,10 @@ import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.MonotonicClusterTime;
 import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.ResultCommand;
+import io.tidemark.machine.internal.core.model.SerializedThrowable;
 import io.tidemark.machine.internal.core.model.TimerRecord;
+import io.tidemark.machine.internal.core.state.RecordLookup;
 import io.tidemark.machine.internal.core.timers.TimerRecordReader.Read;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -23,7 +29,7 @@ import java.util.Map;
 
 /**
  * Appends a leader's timers, fires them (M13), and parks those that fail (M19). It lives for one
- * epoch. A failed attempt writes nothing, so each new leader tries again.
+ * epoch. A timer that fails writes nothing, so each new leader tries again.
  *
  * <p>Invariant: a timer fires only while its record is the last appended one of its key.
  */
@@ -56,8 +62,8 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
       return false;
     }
 
-    /** Runs in the group in which the operator discards a timer. */
-    default void discarded(String id, String key) {}
+    /** Runs in the group in which an operator discards a received message. */
+    default void messageDiscarded(TimerRecord message) {}
   }
 
   private record Change(long offset, boolean starts) {}
@@ -71,6 +77,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
   private final Runner runner;
   private final TimerRecordReader reads;
   private final ExternalCallScheduler calls;
+  private final RecordLookup lookup;
 
   /** The last one of each key. */
   private final Map<ByteBuffer, Change> uncommitted = new HashMap<>();
@@ -94,7 +101,8 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     this.parked = new ParkedWorkList(host);
     this.pace = new TimerThrottle(host, log, this::fireDue);
     this.reads = new TimerRecordReader(host, this::wasRead);
-    this.calls = new ExternalCallScheduler(host, this, timers, runner);
+    this.calls = new ExternalCallScheduler(host, this, timers, runner, log.nextOffset());
+    this.lookup = new RecordLookup(host);
   }
 
   private boolean exists(ByteBuffer key) {
@@ -104,6 +112,23 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
 
   public boolean addsCall(TimerRecord change) {
     return ExternalCallRecords.isCall(change) && !exists(change.key());
+  }
+
+  /**
+   * Fails a step that would silently replace a pending call, including one of its own calls (E10).
+   */
+  public void requireUnusedCallKeys(List<TimerRecord> changes) {
+    Map<String, Boolean> pending = new HashMap<>();
+    for (TimerRecord change : changes) {
+      boolean isCall = ExternalCallRecords.isCall(change);
+      Boolean inThisStep = pending.put(change.timer().key(), isCall);
+      if (isCall && (inThisStep == null ? exists(change.key()) : inThisStep)) {
+        throw new MachineFailure(
+            ErrorCode.HANDLER_FAILED,
+            "a call with the key '%.50s' is still pending. To make both calls, use call(request) without a key. To cancel the pending call, use replaceCall"
+                .formatted(ExternalCallRecords.keyOf(change.timer().key())));
+      }
+    }
   }
 
   /** Only changes that leave more timers than before need room. */
@@ -127,12 +152,21 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
       uncommitted.put(key, new Change(offset, true));
       timers.recent.offer(offset, change);
     } else if (exists(key)) {
-      cancel(key);
+      cancel(key, change.ending() == null ? List.of() : change.ending().headers());
     }
   }
 
-  private void cancel(ByteBuffer key) {
-    uncommitted.put(key, new Change(log.append(key, null, List.of(), null), false));
+  @Override
+  public long appendAlone(TimerRecord change) {
+    log.endGroup();
+    long offset = log.nextOffset();
+    append(change);
+    log.endGroup();
+    return offset;
+  }
+
+  private void cancel(ByteBuffer key, List<Header> headers) {
+    uncommitted.put(key, new Change(log.append(key, null, headers, null), false));
   }
 
   /**
@@ -142,12 +176,12 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     uncommitted.remove(record.key(), new Change(record.offset(), record.value() != null));
     if (ended != null) {
       parked.remove(ended);
-      calls.remove(ended);
+      calls.replaced(ended, record);
     }
   }
 
   public void afterApply() {
-    if (!reads.isEmpty() || timers.calls.size() > 0) {
+    if (!reads.isEmpty() || timers.callsAndResults() > 0) {
       fireDue();
     }
   }
@@ -156,9 +190,11 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     retriesLeft = RETRIES_PER_TICK;
     reads.timePassed();
     calls.timePassed();
+    lookup.timePassed();
     fireDue();
   }
 
+  @Override
   public long nowMs(TimerIndexEntry.Kind kind) {
     return kind == TimerIndexEntry.Kind.TIME ? log.timestamp() : stopwatch.read();
   }
@@ -211,13 +247,26 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
 
   /** The result of a taken call fires like a timer, in the place of that call (E9). */
   @Override
-  public void answered(TimerIndexEntry due, TimerRecord call, Payload reply) {
-    if (ExternalCallRecords.callOf(call).wantsResult()) {
-      reads.start(due, ExternalCallRecords.resultOf(call, reply));
-      runner.prepare(call);
-    } else if (!uncommitted.containsKey(call.key())) {
-      cancel(call.key());
-    }
+  public void deliver(TimerIndexEntry due, TimerRecord result) {
+    reads.start(due, result);
+    runner.prepare(result);
+  }
+
+  @Override
+  public void awaitRetry(TimerIndexEntry due, TimerRecord call, List<SerializedThrowable> thrown) {
+    StoredFailure failure = call.progress().lastFailure();
+    TimerIndexEntry retry = due.movedTo(call.progress().retryAtMs(), 1);
+    calls.remove(due);
+    timers.recent.remove(due.offset());
+    timers.move(call.key(), due, retry);
+    String advice =
+        failure.isFinal()
+            ? ". No further attempt follows: retry or discard the call, or deploy an onFailure handler"
+            : "";
+    parked.failed(
+        retry,
+        call,
+        new MachineFailure(ErrorCode.HANDLER_FAILED, failure.message() + advice, null, thrown));
   }
 
   /** Returns false if the first timer, and so all others, must wait for its machine. */
@@ -260,14 +309,9 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     try {
       runner.fire(read.timer);
     } catch (MachineFailure e) {
-      TimerRecord result = new TimerRecord(read.timer.id(), read.timer.timer(), stopwatch.read());
-      MachineFailure.requireFits(
-          (long) MachineRecords.RECORD_BYTES
-              + result.key().remaining()
-              + result.value().remaining(),
-          host.maxBytes(),
-          e.getMessage() + ". The call runs again, because its result is too large to park");
-      append(result);
+      TimerRecord result = read.timer;
+      append(
+          new TimerRecord(result.id(), result.timer(), stopwatch.read(), result.progress(), null));
     }
   }
 
@@ -293,21 +337,36 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     parked.failed(due, read.timer, failure);
   }
 
-  /** Retries or discards a parked timer. The reply says whether there was one. */
+  /**
+   * Retries or discards a parked timer. The reply says whether there was one. It is null if the
+   * request must wait for the log.
+   */
   public ByteBuffer change(MachineCall call) {
     boolean discards = call.operation() == MachineOperation.DISCARD_TIMER;
     require(discards || call.operation() == MachineOperation.RETRY_TIMER, call);
     String name = ParkedWorkEntry.timerKey(call.key());
     ByteBuffer key = TimerRecord.keyOf(call.id(), name);
+    if (ExternalCallRecords.isKey(name) && uncommitted.containsKey(key) && exists(key)) {
+      // The uncommitted record may only count another failed attempt of the same call.
+      return null;
+    }
     TimerIndexEntry due = uncommitted.containsKey(key) ? null : timers.find(key);
     boolean isFound =
         due != null
-            && call.key().equals(ParkedWorkEntry.shownKey(name, due.offset()))
+            && call.key()
+                .equals(ParkedWorkEntry.shownKey(name, timers.calls.firstOffsetOf(due.offset())))
             && (due.failures() > 0 || (!discards && isDueTimer(due)))
             && !runner.isBehind(call.id(), call.key());
     if (isFound && discards) {
-      cancel(key);
-      runner.discarded(call.id(), call.key());
+      if (ExternalCallRecords.isKey(name) || name.startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) {
+        List<ByteBuffer> values = lookup.take(List.of(due.offset()));
+        if (values == null) {
+          return null;
+        }
+        discard(TimerRecord.read(values.get(0)));
+      } else {
+        cancel(key, List.of());
+      }
       host.warn(
           "discards the parked %s of machine '%s' on request"
               .formatted(ParkedWorkEntry.nameOf(call.key()), call.id()));
@@ -315,6 +374,26 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
       timers.move(key, due, due.movedTo(0, due.failures()));
     }
     return MachineReply.of(new Payload(String.valueOf(isFound), LengthPrefixedList.NONE));
+  }
+
+  /** Discards parked work. A state machine that awaits its result gets a failure instead (E18). */
+  private void discard(TimerRecord work) {
+    if (work.progress() == null) {
+      append(work.cancellation());
+      if (work.timer().key().startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) {
+        runner.messageDiscarded(work);
+      }
+      return;
+    }
+    TimerRecord failure =
+        ExternalCallRecords.resultOf(
+            work, ResultCommand.replyOf(work.progress().discarded()), stopwatch.read());
+    boolean isAwaited =
+        ExternalCallRecords.isCall(work)
+            ? ExternalCallRecords.callOf(work).wantsResult()
+                || runner.attempts().hasHandler(failure)
+            : !ResultCommand.of(work.timer().command()).isFailure();
+    append(isAwaited ? failure : work.endedAs(ExternalCallEnding.DISCARDED));
   }
 
   /** A job learns from a retry that its run was not discarded, also before its timer has failed. */
@@ -337,7 +416,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
 
   /** On the stopwatch. */
   public long nextDelayEnd() {
-    return timers.nextMs(TimerIndexEntry.Kind.DELAY);
+    return Math.min(timers.nextMs(TimerIndexEntry.Kind.DELAY), calls.nextRetryMs());
   }
 
   public boolean isDueSoon() {

@@ -74,6 +74,8 @@ class MessagesTest {
 
   private MachineType<Became, String> newer(String name) {
     return older(name)
+        .onFailure(
+            Write.class, (s, sent, failure, e) -> e.persist(new Became(s + "-" + sent.text())))
         .onCommand(Shout.class, (s, it, e) -> e.persist(new Became(s + "!")).thenReply(now -> true))
         .onCommand(
             Announce.class,
@@ -249,7 +251,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_discarded_message_has_no_result_and_frees_those_behind_it() {
+  void a_discarded_message_fails_at_its_sender_and_frees_those_behind_it() {
     poison.add("p");
     send("x", "y", "p", "q");
     leaders.pass(100);
@@ -260,8 +262,43 @@ class MessagesTest {
     assertEquals("false", b.call(discard).value().type());
     leaders.pass(100);
 
-    assertEquals("q/1", b.state("y") + "/" + a.state("x"));
+    assertEquals("q/-p1", b.state("y") + "/" + a.state("x"));
     assertSettled();
+  }
+
+  @Test
+  void a_discarded_result_becomes_a_failure() {
+    send("x", "y", "p");
+    leaders.isCut = true;
+    leaders.pass(100);
+    a.update(MachineType.<Became, String>of("a", ""));
+    leaders.isCut = false;
+    leaders.pass(500);
+
+    a.call(
+        new MachineCall(
+            MachineOperation.DISCARD_TIMER, "x", a.status().oldestParked().key(), Payload.NONE));
+    leaders.pass(100);
+    assertThat(a.status().oldestParked().reason()).contains("onFailure");
+    a.update(types.get("a"));
+    leaders.pass(200);
+
+    assertEquals("-p", a.state("x"));
+    assertSettled();
+  }
+
+  @Test
+  void each_message_to_a_removed_type_fails_once_even_without_the_code_of_that_type() {
+    leaders.remove(b);
+    a.command("x", new Send("b", "y", "", 500));
+    leaders.pass(100);
+    leaders.codec.started().remove("b");
+
+    assertThat(discardTo("b").value().bytes().hasRemaining()).isTrue();
+    assertThat(discardTo("b").value().bytes().hasRemaining()).isFalse();
+    leaders.pass(500);
+
+    assertEquals("-".repeat(500), a.state("x"));
   }
 
   @Test

@@ -14,6 +14,7 @@ import io.tidemark.machine.Effect;
 import io.tidemark.machine.ExternalCall;
 import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.MachineType;
+import io.tidemark.machine.RetryPolicy;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.MachineView;
@@ -53,7 +54,9 @@ class CallsTest {
 
   CallsTest() {
     leaders.calls =
-        ExternalCalls.on(Charge.class, 3, it -> attemptCharge()).on(Mail.class, it -> mail());
+        ExternalCalls.on(
+                Charge.class, RetryPolicy.defaults().withConcurrency(3), it -> attemptCharge())
+            .on(Mail.class, it -> mail());
     orders = leaders.start(type(), 1);
   }
 
@@ -95,7 +98,7 @@ class CallsTest {
   }
 
   private void charge(String id) {
-    act(id, it -> it.call("card", new Charge("visa")));
+    act(id, it -> it.replaceCall("card", new Charge("visa")));
     leaders.pass(0);
   }
 
@@ -156,16 +159,15 @@ class CallsTest {
   }
 
   @Test
-  void a_failing_call_is_shown_and_retried_ever_more_slowly_without_a_write() {
+  void a_failing_call_is_shown_and_retried_ever_more_slowly() {
     hasBug = true;
     act("a", it -> it.call("mail", new Mail()));
     leaders.pass(0);
-    long records = orders.log.size();
 
     leaders.pass(60_000);
 
     assertThat(mails).isBetween(6, 7);
-    assertEquals(records, orders.log.size());
+    assertEquals(mails, orders.status().oldestParked().attempts());
     assertEquals(new ExternalCallsStatus(1, 60_000), orders.status().calls());
     assertThat(orders.status().oldestParked().reason()).contains("a bug");
     hasBug = false;
@@ -185,26 +187,18 @@ class CallsTest {
   }
 
   @Test
-  void silence_causes_a_retry_and_only_the_first_result_counts() {
+  void a_timeout_cancels_the_attempt_before_its_retry() {
     charge("a");
-    leaders.pass(30_000);
-    assertEquals(1, charges.size());
+    leaders.pass(29_950);
+    assertFalse(charges.get(0).isDone());
+
+    leaders.pass(100);
+    assertTrue(charges.get(0).isCancelled());
+    assertThat(orders.status().oldestParked().reason()).contains("RetryPolicy.withTimeout");
+
     leaders.pass(1_100);
-
-    charges.get(0).complete("late");
     answer(1, "second");
-
-    assertEnds("late", 2);
-  }
-
-  @Test
-  void a_result_during_the_back_off_prevents_the_retry() {
-    charge("a");
-    leaders.pass(30_100);
-
-    answer(0, "late");
-
-    assertEnds("late", 1);
+    assertEnds("second", 2);
   }
 
   @Test
@@ -221,18 +215,27 @@ class CallsTest {
   }
 
   @Test
-  void each_new_leader_repeats_a_pending_call() {
+  void a_call_is_repeated_after_a_crash() {
     charge("a");
-    orders.elect();
-    leaders.pass(100);
-    answer(0, "of the old leader");
     orders.compact();
     orders.restart();
     leaders.pass(100);
 
-    answer(2, "paid");
+    answer(0, "of the crashed leader");
+    answer(1, "paid");
 
-    assertEnds("paid", 3);
+    assertEnds("paid", 2);
+  }
+
+  @Test
+  void a_replica_that_leads_again_waits_for_its_running_attempt() {
+    charge("a");
+    orders.elect();
+    leaders.pass(5_000);
+
+    answer(0, "paid");
+
+    assertEnds("paid", 1);
   }
 
   @Test
@@ -247,7 +250,7 @@ class CallsTest {
     leaders.setSideEffectsPaused(false);
     leaders.pass(1_000);
     leaders.commits = true;
-    orders.elect();
+    orders.restart();
 
     assertEnds("", 0);
     assertEquals(500 + 128, mails);
@@ -281,18 +284,6 @@ class CallsTest {
   }
 
   @Test
-  void a_result_that_is_too_large_to_park_fails_only_its_attempt() {
-    charge("a");
-    answer(0, "x".repeat(2 << 20));
-    assertThat(orders.status().oldestParked().reason()).contains("too large to park");
-    leaders.pass(1_000);
-
-    answer(1, "paid");
-
-    assertEnds("paid", 2);
-  }
-
-  @Test
   void of_a_deadline_and_a_result_only_the_first_counts_at_each_step_of_their_commits() {
     for (int steps = 0; steps < 4; steps++) {
       charge("m" + steps);
@@ -321,7 +312,7 @@ class CallsTest {
     leaders.pass(100);
     assertFalse(discard(key));
 
-    charges.get(1).completeExceptionally(new IllegalStateException("down"));
+    charges.get(0).completeExceptionally(new IllegalStateException("down"));
     String own = parkedKey();
     assertFalse(discard(key));
     assertEquals("call 'card'", ParkedWorkEntry.nameOf(own));
@@ -329,7 +320,8 @@ class CallsTest {
         own,
         MachineView.decode(orders.read(MachineView.request("a", -1)).value()).work().get(0).key());
     assertTrue(discard(own));
-    assertEnds("", 2);
+    assertTrue(discard(parkedKey()));
+    assertEnds("", 1);
   }
 
   @Test
@@ -391,7 +383,7 @@ class CallsTest {
 
     leaders.pass(400_000);
 
-    assertEquals(3 + 8 * 3, charges.stream().filter(it -> !it.isCancelled()).count());
+    assertEquals(3, charges.stream().filter(it -> !it.isCancelled()).count());
     assertTrue(charges.get(0).isCancelled());
   }
 
@@ -405,11 +397,16 @@ class CallsTest {
     leaders.callThreads = Runnable::run;
     charge("a");
 
-    assertEquals(List.of(2, 1), List.of(blocked.size(), charges.size()));
+    assertEquals(List.of(1, 1), List.of(blocked.size(), charges.size()));
     assertThat(orders.status().oldestParked().reason()).contains("still blocks");
     blocked.get(0).run();
-    answer(1, "late");
-    assertEquals("late", orders.state("blocks"));
+    assertTrue(charges.get(1).isCancelled());
+    answer(0, "paid");
+    while (charges.size() < 3) {
+      leaders.pass(1_000);
+    }
+    answer(2, "retried");
+    assertEquals("retried", orders.state("blocks"));
   }
 
   @Test
@@ -484,7 +481,7 @@ class CallsTest {
     assertThat(act("a", it -> ignoresBuilder.apply(it).cancelTimer("t")).reason())
         .contains("would lose");
     assertThat(act("a", it -> it.call("k", new Mail()).call("k", new Mail())).reason())
-        .contains("two calls");
+        .contains("still pending");
   }
 
   @Test
@@ -529,7 +526,7 @@ class CallsTest {
     }
 
     assertEquals(ErrorCode.OVERLOADED, act("a", it -> it.call("card", new Mail())).error());
-    assertEquals(ErrorCode.NONE, act("m7", it -> it.call("card", new Mail())).error());
+    assertEquals(ErrorCode.NONE, act("m7", it -> it.replaceCall("card", new Mail())).error());
     leaders.pass(100);
     assertEquals(ErrorCode.NONE, act("a", it -> it.call("card", new Mail())).error());
   }

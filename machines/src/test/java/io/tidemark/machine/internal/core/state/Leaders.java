@@ -140,6 +140,7 @@ public final class Leaders implements ExternalCallAttempts.Port {
     private MachineTypeLogic<?> logic;
     private MachineHost<?> machines;
     private Standby core;
+    ExternalCallAttempts attempts;
     private int epoch;
 
     Partition(PartitionId id, MachineTypeLogic<?> logic) {
@@ -153,17 +154,12 @@ public final class Leaders implements ExternalCallAttempts.Port {
     }
 
     public void restart() {
+      attempts = new ExternalCallAttempts(logic, TimerCrashGuard.NONE, Leaders.this);
       Standby.Setup setup =
           new Standby.Setup(
               1,
               id,
-              host ->
-                  machines =
-                      new MachineHost<>(
-                          logic,
-                          host,
-                          id.topicId(),
-                          new ExternalCallAttempts(logic, TimerCrashGuard.NONE, Leaders.this)),
+              host -> machines = new MachineHost<>(logic, host, id.topicId(), attempts),
               status -> {},
               SessionRequest.SESSION_TIMEOUT_NANOS,
               () -> diskFull,
@@ -185,9 +181,15 @@ public final class Leaders implements ExternalCallAttempts.Port {
     }
 
     public MachineReply call(MachineCall call) {
-      MachineReply reply = MachineReply.decode(machines.command(call.encode()));
+      ByteBuffer reply = machines.command(call.encode());
       input(Standby::deadlineReached);
-      return reply;
+      // Like the runtime, it calls again when the command has waited for the log.
+      return reply == null && run(0) ? callAfterSteps(call) : MachineReply.decode(reply);
+    }
+
+    private MachineReply callAfterSteps(MachineCall call) {
+      pass(0);
+      return call(call);
     }
 
     public MachineReply read(MachineCall call) {
@@ -238,7 +240,7 @@ public final class Leaders implements ExternalCallAttempts.Port {
       return records().map(it -> MachineRecords.kindOf(it.key())).toList();
     }
 
-    private Stream<Record> records() {
+    Stream<Record> records() {
       return log.stream().flatMap(it -> it.records().stream());
     }
 

@@ -1,0 +1,61 @@
+package io.tidemark.machine.internal;
+
+import akka.Done;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorSystem;
+import io.tidemark.internal.text.EscapingLogger;
+import io.tidemark.machine.internal.core.timers.ExternalCallAttempts;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Lets a type's running external calls finish before a node shuts down gracefully, so that the next
+ * leader does not repeat them (E17).
+ *
+ * <p>It runs in the {@code service-requests-done} phase of Akka's coordinated shutdown, when the
+ * node still leads its partitions, and the clients and actors that the functions use still work.
+ * That phase's timeout bounds the wait.
+ */
+public record ExternalCallShutdown(
+    ActorSystem<?> system, String type, ExternalCallAttempts attempts) {
+  private static final String PHASE = CoordinatedShutdown.PhaseServiceRequestsDone();
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+
+  public void register() {
+    CoordinatedShutdown.get(system).addTask(PHASE, "tidemark-external-calls", this::drain);
+  }
+
+  private CompletionStage<Done> drain() {
+    CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
+    // A downed node usually cannot commit any outcome, and should restart soon.
+    boolean isDowned =
+        shutdown
+            .getShutdownReason()
+            .equals(Optional.of(CoordinatedShutdown.clusterDowningReason()));
+    long waitNanos = isDowned ? 0 : shutdown.timeout(PHASE).toNanos() - 5 * POLL_INTERVAL.toNanos();
+    CompletableFuture<Done> drained = new CompletableFuture<>();
+    poll(System.nanoTime() + waitNanos, drained);
+    return drained;
+  }
+
+  private void poll(long deadline, CompletableFuture<Done> drained) {
+    long unfinished = attempts.drain();
+    if (unfinished > 0 && System.nanoTime() - deadline < 0) {
+      system
+          .scheduler()
+          .scheduleOnce(POLL_INTERVAL, () -> poll(deadline, drained), system.executionContext());
+      return;
+    }
+    if (unfinished > 0) {
+      EscapingLogger.of(ExternalCallShutdown.class)
+          .warn(
+              "This node shuts down with {} unfinished external calls of type '{}', which the next leader will repeat. To let a graceful shutdown wait longer, raise akka.coordinated-shutdown.phases.{}.timeout.",
+              unfinished,
+              type,
+              PHASE);
+    }
+    drained.complete(Done.done());
+  }
+}

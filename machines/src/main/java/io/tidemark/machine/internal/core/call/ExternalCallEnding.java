@@ -1,0 +1,56 @@
+package io.tidemark.machine.internal.core.call;
+
+import io.tidemark.common.Header;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.util.List;
+
+/**
+ * How an external call has ended. Every call ends with exactly one tombstone, whose header holds
+ * this value, so that operators can see finished calls for as long as the log has them.
+ *
+ * @param detail the beginning of the failure's description; otherwise empty
+ */
+public record ExternalCallEnding(Kind kind, String detail) {
+  public static final ExternalCallEnding RESULT = new ExternalCallEnding(Kind.RESULT, "");
+  public static final ExternalCallEnding CANCELLED = new ExternalCallEnding(Kind.CANCELLED, "");
+  public static final ExternalCallEnding DISCARDED = new ExternalCallEnding(Kind.DISCARDED, "");
+
+  private static final String HEADER = "ended";
+  private static final List<Kind> KINDS = List.of(Kind.values());
+
+  /** Records contain the position of the constant, so add new constants at the end. */
+  public enum Kind {
+    /** The function has succeeded, and the result handler has run if there is one. */
+    RESULT,
+    /** The failure handler has run. */
+    FAILURE,
+    /** The state machine has cancelled or replaced the call. */
+    CANCELLED,
+    /** An operator has removed the call or its parked failure, and no handler has run. */
+    DISCARDED
+  }
+
+  public static ExternalCallEnding of(StoredFailure failure) {
+    return new ExternalCallEnding(Kind.FAILURE, "%.200s".formatted(failure.summary()));
+  }
+
+  public List<Header> headers() {
+    return List.of(
+        new Header(HEADER, new FieldWriter().number(KINDS.indexOf(kind)).text(detail).toBuffer()));
+  }
+
+  /** Returns null unless the headers belong to the tombstone of a call. */
+  public static ExternalCallEnding in(List<Header> headers) {
+    if (headers.isEmpty() || !headers.get(0).key().equals(HEADER)) {
+      return null;
+    }
+    FieldReader in = new FieldReader(headers.get(0).value());
+    long kind = in.number();
+    if (kind < 0 || kind >= KINDS.size()) {
+      throw NewerFormatException.ofKind("end of a call", kind);
+    }
+    return new ExternalCallEnding(KINDS.get((int) kind), in.text());
+  }
+}

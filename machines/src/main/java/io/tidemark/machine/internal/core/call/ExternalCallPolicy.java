@@ -1,0 +1,83 @@
+package io.tidemark.machine.internal.core.call;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/**
+ * The validated values of an application's {@code RetryPolicy}, and the decisions that follow from
+ * them.
+ */
+public record ExternalCallPolicy(
+    int concurrency,
+    long timeoutMs,
+    long initialBackoffMs,
+    long maxBackoffMs,
+    long maxAttempts,
+    List<Class<?>> nonRetryable) {
+  public static final ExternalCallPolicy DEFAULT =
+      new ExternalCallPolicy(64, 30_000, 1_000, 60_000, Long.MAX_VALUE, List.of());
+
+  /** A chain of causes can be cyclic. */
+  private static final int MAX_CAUSES = 16;
+
+  public ExternalCallPolicy withConcurrency(int other) {
+    return new ExternalCallPolicy(
+        other, timeoutMs, initialBackoffMs, maxBackoffMs, maxAttempts, nonRetryable);
+  }
+
+  public ExternalCallPolicy withTimeoutMs(long other) {
+    return new ExternalCallPolicy(
+        concurrency, other, initialBackoffMs, maxBackoffMs, maxAttempts, nonRetryable);
+  }
+
+  public ExternalCallPolicy withBackoffMs(long initial, long max) {
+    return new ExternalCallPolicy(concurrency, timeoutMs, initial, max, maxAttempts, nonRetryable);
+  }
+
+  public ExternalCallPolicy withMaxAttempts(long other) {
+    return new ExternalCallPolicy(
+        concurrency, timeoutMs, initialBackoffMs, maxBackoffMs, other, nonRetryable);
+  }
+
+  public ExternalCallPolicy withNonRetryable(Class<?> exception) {
+    return new ExternalCallPolicy(
+        concurrency,
+        timeoutMs,
+        initialBackoffMs,
+        maxBackoffMs,
+        maxAttempts,
+        Stream.concat(nonRetryable.stream(), Stream.of(exception)).toList());
+  }
+
+  public int retryConcurrency() {
+    return Math.max(1, concurrency / 2);
+  }
+
+  /** Decides what follows when the attempt with this number fails. */
+  public StoredFailure.Kind classify(long attempt, Throwable thrown) {
+    if (thrown instanceof UnstorableResultException) {
+      return StoredFailure.Kind.RESULT_NOT_STORED;
+    } else if (nonRetryable.stream().anyMatch(it -> causesOf(thrown).anyMatch(it::isInstance))) {
+      return StoredFailure.Kind.NOT_RETRYABLE;
+    }
+    return attempt < maxAttempts
+        ? StoredFailure.Kind.RETRYING
+        : StoredFailure.Kind.ATTEMPTS_EXHAUSTED;
+  }
+
+  private static Stream<Throwable> causesOf(Throwable thrown) {
+    return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
+  }
+
+  /**
+   * Returns the pause after the attempt with this number.
+   *
+   * @param salt differs between calls, and determines the jitter
+   */
+  public long backoffMs(long attempt, long salt) {
+    long pauseMs =
+        (long) Math.min((double) maxBackoffMs, initialBackoffMs * Math.pow(2, attempt - 1.0));
+    return pauseMs - ((salt * 0x9E3779B97F4A7C15L) >>> 24) % (pauseMs / 2 + 1);
+  }
+}

@@ -1,0 +1,72 @@
+package io.tidemark.machine.internal.core.call;
+
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.util.UUID;
+
+/**
+ * The ID and the failed attempts of an external call. They are part of the call's record, which the
+ * leader writes again after each failed attempt, so that its successor continues with the same
+ * count and backoff.
+ *
+ * @param firstOffset of the call's first record; −1 in that record itself
+ * @param createdMs when the call was made, in monotonic cluster time; −1 in its first record
+ * @param retryAtMs when the next attempt is due, in monotonic cluster time; {@code Long.MAX_VALUE}
+ *     after a final failure
+ * @param lastFailure null until an attempt has failed
+ */
+public record ExternalCallProgress(
+    UUID id, long firstOffset, long createdMs, long retryAtMs, StoredFailure lastFailure) {
+  public static ExternalCallProgress ofNew(UUID id) {
+    return new ExternalCallProgress(id, -1, -1, 0, null);
+  }
+
+  public boolean hasFailed() {
+    return lastFailure != null;
+  }
+
+  public long failedAttempts() {
+    return hasFailed() ? lastFailure.attempts() : 0;
+  }
+
+  /** Describes the failure of the attempt that follows the stored attempts. */
+  public StoredFailure nextFailure(StoredFailure.Kind kind, String exceptionClass, String message) {
+    return new StoredFailure(kind, id.toString(), failedAttempts() + 1, exceptionClass, message);
+  }
+
+  public StoredFailure resultTooLarge(long bytes, int maxBytes) {
+    return nextFailure(
+        StoredFailure.Kind.RESULT_NOT_STORED,
+        "",
+        "the function succeeded, but its result needs %s bytes, and only %s can be stored"
+            .formatted(bytes, maxBytes));
+  }
+
+  /** Describes an operator's discard, with the exception that has led to it. */
+  public StoredFailure discarded() {
+    return new StoredFailure(
+        StoredFailure.Kind.DISCARDED,
+        id.toString(),
+        failedAttempts(),
+        hasFailed() ? lastFailure.exceptionClass() : "",
+        "an operator discarded the call" + (hasFailed() ? " after " + lastFailure.message() : ""));
+  }
+
+  public void writeTo(FieldWriter out) {
+    out.number(id.getMostSignificantBits())
+        .number(id.getLeastSignificantBits())
+        .number(firstOffset);
+    if (hasFailed()) {
+      lastFailure.writeTo(out.number(createdMs).number(retryAtMs));
+    }
+  }
+
+  public static ExternalCallProgress read(FieldReader in) {
+    UUID id = new UUID(in.number(), in.number());
+    long firstOffset = in.number();
+    return firstOffset < 0
+        ? ofNew(id)
+        : new ExternalCallProgress(
+            id, firstOffset, in.number(), in.number(), StoredFailure.read(in));
+  }
+}

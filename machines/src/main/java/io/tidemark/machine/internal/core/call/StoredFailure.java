@@ -1,0 +1,65 @@
+package io.tidemark.machine.internal.core.call;
+
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * Why an external call or a message has no result, as it is stored in the log. The texts are
+ * truncated, so that a failure always fits into a record together with its request.
+ *
+ * @param callId empty for a message
+ * @param attempts the number of the call's attempts that have ended; 0 for a message
+ * @param exceptionClass of the last attempt; empty if there was no exception
+ */
+public record StoredFailure(
+    Kind kind, String callId, long attempts, String exceptionClass, String message) {
+  private static final List<Kind> KINDS = List.of(Kind.values());
+
+  /** Records contain the position of the constant, so add new constants at the end. */
+  public enum Kind {
+    /** Another attempt follows, so the state machine is not told. */
+    RETRYING,
+    ATTEMPTS_EXHAUSTED,
+    NOT_RETRYABLE,
+    RESULT_NOT_STORED,
+    DISCARDED
+  }
+
+  public StoredFailure {
+    exceptionClass = "%.200s".formatted(exceptionClass);
+    message = "%.1000s".formatted(message);
+  }
+
+  /** The failure of a message that an operator has discarded. */
+  public static StoredFailure ofDiscardedMessage(String message) {
+    return new StoredFailure(Kind.DISCARDED, "", 0, "", message);
+  }
+
+  public boolean isFinal() {
+    return kind != Kind.RETRYING;
+  }
+
+  /** One line for operators. */
+  public String summary() {
+    return kind.name().toLowerCase(Locale.ROOT).replace('_', ' ') + ": " + message;
+  }
+
+  public FieldWriter writeTo(FieldWriter out) {
+    return out.number(KINDS.indexOf(kind))
+        .text(callId)
+        .number(attempts)
+        .text(exceptionClass)
+        .text(message);
+  }
+
+  public static StoredFailure read(FieldReader in) {
+    long kind = in.number();
+    if (kind < 0 || kind >= KINDS.size()) {
+      throw NewerFormatException.ofKind("failure of a call", kind);
+    }
+    return new StoredFailure(KINDS.get((int) kind), in.text(), in.number(), in.text(), in.text());
+  }
+}

@@ -1,0 +1,77 @@
+package io.tidemark.machine.internal.core.state;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.ReadStreamRequest;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Lets a command read committed records by their offsets. A command cannot wait for I/O, so it
+ * starts the reads here, tells the runtime to call it again, and then finds the records. Records
+ * that no command has asked for within a second are dropped.
+ */
+public final class RecordLookup {
+  private static final long KEEP_NANOS = 1_000_000_000;
+
+  private static final class Lookup {
+    /** Null while the log is being read. */
+    ReadStreamResponse response;
+
+    long usedAt;
+  }
+
+  private final ReplicatedStateContext host;
+  private final Map<Long, Lookup> byOffset = new HashMap<>();
+
+  public RecordLookup(ReplicatedStateContext host) {
+    this.host = host;
+  }
+
+  /**
+   * Returns the values of the records, or null if the command must wait for them.
+   *
+   * @throws MachineFailure if a record cannot be read
+   */
+  public List<ByteBuffer> take(List<Long> offsets) {
+    List<Lookup> lookups =
+        offsets.stream().map(it -> byOffset.computeIfAbsent(it, this::start)).toList();
+    lookups.forEach(it -> it.usedAt = host.now());
+    if (lookups.stream().anyMatch(it -> it.response == null)) {
+      return null;
+    }
+    offsets.forEach(byOffset::remove);
+    return lookups.stream().map(it -> valueOf(it.response)).toList();
+  }
+
+  private Lookup start(long offset) {
+    Lookup lookup = new Lookup();
+    StreamWalk one = new StreamWalk(offset, 0, 0, 1, Integer.MAX_VALUE);
+    host.askLog(
+        new ReadStreamRequest(host.partition(), one),
+        response -> {
+          lookup.response = response;
+          lookup.usedAt = host.now();
+        });
+    return lookup;
+  }
+
+  private static ByteBuffer valueOf(ReadStreamResponse response) {
+    if (response.error() != ErrorCode.NONE) {
+      throw new MachineFailure(
+          ErrorCode.MACHINE_UNAVAILABLE,
+          "the leader cannot read the work from its log (%s); try again later"
+              .formatted(response.error()));
+    }
+    return response.page().records().get(0).value();
+  }
+
+  public void timePassed() {
+    byOffset.values().removeIf(it -> it.response != null && host.now() - it.usedAt > KEEP_NANOS);
+  }
+}

@@ -1,0 +1,278 @@
+package io.tidemark.machine.internal.core.state;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.tidemark.internal.protocol.MachineOperation;
+import io.tidemark.machine.CallAttempt;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.ExternalCall;
+import io.tidemark.machine.ExternalCalls;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.RetryPolicy;
+import io.tidemark.machine.internal.core.call.ExternalCallEnding;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Call IDs, retry policies and failure handlers. A state lists the outcomes that it has received.
+ */
+class CallFailuresTest {
+  record Send(String key, String url, int times) implements Command<String, Boolean> {}
+
+  record Cancel(String key) implements Command<String, Boolean> {}
+
+  record Post(String url) implements ExternalCall<Object> {}
+
+  private static final RetryPolicy THREE_ATTEMPTS = RetryPolicy.defaults().withMaxAttempts(3);
+
+  private static final MachineType<String, String> WITHOUT_HANDLER =
+      MachineType.<String, String>of("webhook", "")
+          .onCommand(
+              Send.class,
+              (state, send, effects) -> {
+                var effect = effects.none();
+                for (int i = 0; i < send.times(); i++) {
+                  Post post = new Post(send.url());
+                  effect = send.key().isEmpty() ? effect.call(post) : effect.call(send.key(), post);
+                }
+                return effect.thenReply(after -> true);
+              })
+          .onCommand(
+              Cancel.class,
+              (state, cancel, effects) ->
+                  effects.none().cancelCall(cancel.key()).thenReply(after -> true))
+          .onResult(
+              Post.class, (state, post, result, effects) -> effects.persist(result.toString()))
+          .onEvent(String.class, String::concat);
+
+  private static final MachineType<String, String> TYPE =
+      WITHOUT_HANDLER.onFailure(
+          Post.class,
+          (state, post, failure, effects) ->
+              effects.persist(failure.reason() + " " + failure.attempts()));
+
+  private final Leaders leaders = new Leaders();
+  private final List<CallAttempt> attempts = new ArrayList<>();
+  private final CompletableFuture<Object> slow = new CompletableFuture<>();
+  private Leaders.Partition webhooks;
+
+  private void start(MachineType<String, String> type, RetryPolicy policy) {
+    leaders.calls = ExternalCalls.on(Post.class, policy, this::post);
+    webhooks = leaders.start(type, 1);
+  }
+
+  private CompletionStage<Object> post(Post post, CallAttempt attempt) {
+    attempts.add(attempt);
+    return switch (post.url()) {
+      case "down" -> failedFuture(new IOException("503"));
+      case "invalid" -> throw new IllegalStateException(new NumberFormatException("422"));
+      case "mute" -> new CompletableFuture<>();
+      case "uncancellable" -> slow.minimalCompletionStage();
+      case "unserializable" -> completedFuture(Thread.currentThread());
+      case "huge" -> completedFuture("x".repeat(2 << 20));
+      default -> completedFuture(post.url());
+    };
+  }
+
+  private String send(String key, String url, int times) {
+    String reason = webhooks.command("a", new Send(key, url, times)).reason();
+    leaders.pass(50);
+    return reason;
+  }
+
+  private ParkedWorkEntry parked() {
+    return webhooks.status().oldestParked();
+  }
+
+  private void operate(MachineOperation operation, String key) {
+    assertThat(webhooks.call(new MachineCall(operation, "a", key, Payload.NONE)).value().type())
+        .isEqualTo("true");
+    leaders.pass(100);
+  }
+
+  private void assertEnded(String state, int attemptCount) {
+    leaders.pass(61_000);
+    assertThat(webhooks.state("a")).isEqualTo(state);
+    assertThat(attempts).hasSize(attemptCount);
+    assertThat(webhooks.status().calls().pending() + webhooks.status().timers()).isZero();
+  }
+
+  @Test
+  void all_calls_run_with_their_own_ids_even_if_the_state_machine_is_deleted_between_them() {
+    start(TYPE, THREE_ATTEMPTS);
+
+    send("", "", 20);
+    send("key", "", 1);
+    webhooks.compact();
+    webhooks.restart();
+    leaders.pass(100);
+    send("key", "", 1);
+
+    assertEnded("", 22);
+    assertThat(attempts).extracting(CallAttempt::callId).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void the_key_of_a_pending_call_is_refused_before_and_after_its_commit() {
+    start(TYPE, THREE_ATTEMPTS);
+    webhooks.command("a", new Send("key", "mute", 1));
+
+    assertThat(send("key", "ok", 1)).contains("'key' is still pending", "replaceCall");
+    assertThat(send("key", "ok", 1)).contains("still pending");
+    assertThat(send("#key", "ok", 1)).contains("reserved");
+  }
+
+  @Test
+  void the_id_the_count_and_the_backoff_survive_restarts() {
+    start(TYPE, THREE_ATTEMPTS.withBackoff(Duration.ofSeconds(20), Duration.ofSeconds(20)));
+    send("", "down", 1);
+
+    webhooks.compact();
+    webhooks.restart();
+    leaders.pass(5_000);
+
+    assertThat(attempts).hasSize(1);
+    assertThat(parked().reason()).contains("503");
+    assertEnded("ATTEMPTS_EXHAUSTED 3", 3);
+    assertThat(attempts).extracting(CallAttempt::number).containsExactly(1L, 2L, 3L);
+    assertThat(attempts).extracting(CallAttempt::callId).containsOnly(attempts.get(0).callId());
+  }
+
+  @Test
+  void a_non_retryable_cause_ends_the_call() {
+    start(TYPE, THREE_ATTEMPTS.withNonRetryable(IllegalArgumentException.class));
+    send("", "invalid", 1);
+
+    assertEnded("NOT_RETRYABLE 1", 1);
+  }
+
+  @Test
+  void a_result_that_cannot_be_stored_is_parked_until_a_handler_is_deployed_and_never_repeated() {
+    start(WITHOUT_HANDLER, RetryPolicy.defaults());
+    send("", "unserializable", 1);
+    send("", "huge", 1);
+    webhooks.restart();
+    leaders.pass(61_000);
+    assertThat(webhooks.status().parked()).isEqualTo(2);
+    assertThat(parked().reason()).contains("succeeded", "onFailure");
+
+    webhooks.update(TYPE);
+
+    assertEnded("RESULT_NOT_STORED 1".repeat(2), 2);
+  }
+
+  @Test
+  void an_operator_grants_an_exhausted_call_one_more_attempt_and_discards_it_and_its_failure() {
+    start(WITHOUT_HANDLER, THREE_ATTEMPTS);
+    send("", "down", 1);
+    String key = parked().key();
+    leaders.pass(61_000);
+
+    operate(MachineOperation.RETRY_TIMER, key);
+    leaders.pass(61_000);
+    operate(MachineOperation.DISCARD_TIMER, key);
+
+    assertThat(parked().reason()).contains("onFailure");
+    operate(MachineOperation.DISCARD_TIMER, parked().key());
+    assertEnded("", 4);
+  }
+
+  @Test
+  void a_discard_reaches_the_handler_and_the_log_tells_how_each_call_ended() {
+    start(TYPE, THREE_ATTEMPTS);
+
+    send("", "", 1);
+    send("", "down", 1);
+    operate(MachineOperation.DISCARD_TIMER, parked().key());
+    send("key", "mute", 1);
+    webhooks.command("a", new Cancel("key"));
+
+    assertEnded("DISCARDED 1", 3);
+    assertThat(
+            webhooks
+                .records()
+                .map(it -> ExternalCallEnding.in(it.headers()))
+                .filter(Objects::nonNull))
+        .extracting(it -> it.kind().name())
+        .containsExactly("RESULT", "FAILURE", "CANCELLED");
+  }
+
+  @Test
+  void a_slow_call_runs_once_within_its_timeout() {
+    start(TYPE, THREE_ATTEMPTS.withTimeout(Duration.ofMinutes(2)));
+    send("", "uncancellable", 1);
+    leaders.pass(70_000);
+
+    slow.complete("done");
+
+    assertEnded("done", 1);
+  }
+
+  @Test
+  void a_stage_that_ignores_its_cancellation_adds_no_result_to_the_failure() {
+    start(TYPE, THREE_ATTEMPTS.withConcurrency(1));
+    send("", "uncancellable", 1);
+    leaders.pass(100_000);
+
+    slow.complete("late");
+
+    assertEnded("ATTEMPTS_EXHAUSTED 3", 3);
+  }
+
+  @Test
+  void a_backlog_of_retries_does_not_delay_a_first_attempt() {
+    start(TYPE, RetryPolicy.defaults().withTimeout(Duration.ofSeconds(10)));
+    send("", "mute", 600);
+    leaders.pass(200_000);
+
+    send("", "healthy", 1);
+
+    assertThat(webhooks.state("a")).isEqualTo("healthy");
+  }
+
+  @Test
+  void a_draining_node_starts_no_attempt_and_waits_for_the_commit_of_the_running_one() {
+    start(TYPE, THREE_ATTEMPTS);
+    send("", "uncancellable", 1);
+    assertThat(webhooks.attempts.drain()).isOne();
+
+    send("", " next", 1);
+    slow.complete("done");
+    assertThat(webhooks.attempts.drain()).isOne();
+    leaders.pass(0);
+
+    assertThat(webhooks.attempts.drain()).isZero();
+    assertThat(attempts).hasSize(1);
+    webhooks.restart();
+    assertEnded("done next", 2);
+  }
+
+  @Test
+  void a_step_with_too_many_calls_points_to_a_window() {
+    start(TYPE, THREE_ATTEMPTS);
+
+    assertThat(send("", "ok", 10_000)).contains("10000 calls", "fan-out with a window");
+  }
+
+  @Test
+  void a_policy_rejects_values_that_are_out_of_range() {
+    assertThatIllegalArgumentException().isThrownBy(() -> THREE_ATTEMPTS.withMaxAttempts(0));
+    assertThatIllegalArgumentException().isThrownBy(() -> THREE_ATTEMPTS.withConcurrency(0));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> THREE_ATTEMPTS.withTimeout(Duration.ZERO));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> THREE_ATTEMPTS.withBackoff(Duration.ofDays(2), Duration.ofDays(1)));
+  }
+}

@@ -1,0 +1,159 @@
+package io.tidemark.simulation;
+
+import io.tidemark.internal.record.Record;
+import io.tidemark.machine.internal.core.call.ExternalCallEnding;
+import io.tidemark.machine.internal.core.messaging.SimMachines.Work;
+import io.tidemark.machine.internal.core.model.ExternalCallRecords;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+import io.tidemark.simulation.engine.CoverageCounters;
+import io.tidemark.simulation.engine.InvariantViolation;
+import io.tidemark.simulation.model.AccountPosting;
+import io.tidemark.simulation.model.AccountPosting.Verb;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * Follows the accounts' external calls through the committed logs, and checks invariant 47: each
+ * call ends in exactly one result, failure or explicit cancellation.
+ *
+ * <p>The events show what the state machines have done and learned, whereas the calls' records show
+ * what the runtime has done. Both must agree after every batch. A call that never ends remains
+ * {@link #open}, which violates invariant 49.
+ */
+final class ExternalCallHistory {
+  private record Stored(AccountPosting call, TimerRecord record) {}
+
+  private final Set<AccountPosting> answered;
+  private final CoverageCounters coverage;
+
+  /** The calls that no event has ended, by state machine and key. */
+  private final Map<String, AccountPosting> open = new TreeMap<>();
+
+  /** The calls that an event has ended, until their tombstones follow. */
+  private final Map<AccountPosting, ExternalCallEnding.Kind> ended = new LinkedHashMap<>();
+
+  private final Map<Work, Stored> stored = new LinkedHashMap<>();
+  private final Map<UUID, AccountPosting> byId = new HashMap<>();
+
+  ExternalCallHistory(Set<AccountPosting> answered, CoverageCounters coverage) {
+    this.answered = answered;
+    this.coverage = coverage;
+  }
+
+  void ran(AccountPosting event) {
+    ExternalCallEnding.Kind ending =
+        switch (event.verb()) {
+          case CHARGED -> ExternalCallEnding.Kind.RESULT;
+          case DECLINED -> ExternalCallEnding.Kind.FAILURE;
+          case CHARGE, ANNUL, CANCEL -> ExternalCallEnding.Kind.CANCELLED;
+          default -> null;
+        };
+    if (ending == null) {
+      return;
+    }
+    AccountPosting call = open.remove(event.pair());
+    boolean isFromClient = event.verb() == Verb.CHARGE || event.verb() == Verb.CANCEL;
+    require(
+        isFromClient || event.then(Verb.CHARGE).equals(call),
+        "'%s' has run, but the open call is '%s'",
+        event,
+        call);
+    if (call != null) {
+      ended.put(call, ending);
+    }
+    if (event.verb() == Verb.CHARGE || event.verb() == Verb.ANNUL) {
+      open.put(event.pair(), event);
+    }
+  }
+
+  void recordWritten(Work work, Record record) {
+    Stored before = stored.remove(work);
+    if (record.value() == null) {
+      require(before != null, "the call %s has ended twice", work);
+      removed(before.call(), ExternalCallEnding.in(record.headers()));
+      return;
+    }
+    TimerRecord timer = TimerRecord.read(record.value());
+    AccountPosting call =
+        before == null ? AccountPosting.of(timer.timer().command()) : before.call();
+    if (before == null) {
+      require(call.equals(open.get(call.pair())), "'%s' is stored, but is not open", call);
+      require(byId.put(timer.progress().id(), call) == null, "'%s' reuses an ID", call);
+    } else {
+      rewritten(before, timer);
+    }
+    stored.put(work, new Stored(call, timer));
+  }
+
+  private void rewritten(Stored before, TimerRecord after) {
+    AccountPosting call = before.call();
+    require(hasId(call, after.progress().id()), "'%s' was replaced without a cancellation", call);
+    if (ExternalCallRecords.isCall(after)) {
+      coverage.count("call-retried");
+      long failed = after.progress().failedAttempts();
+      require(
+          failed == before.record().progress().failedAttempts() + 1,
+          "'%s' has miscounted its attempts",
+          call);
+      require(
+          call.verb() != Verb.CHARGE || failed < AccountMachine.MAX_CHARGE_ATTEMPTS,
+          "'%s' remains after its last attempt",
+          call);
+    }
+  }
+
+  private void removed(AccountPosting call, ExternalCallEnding ending) {
+    ExternalCallEnding.Kind expected = ended.remove(call);
+    // An annulment has no result handler, so no event shows its success.
+    if (call.verb() == Verb.ANNUL && open.remove(call.pair(), call)) {
+      expected = ExternalCallEnding.Kind.RESULT;
+    }
+    require(
+        ending != null && ending.kind() == expected,
+        "'%s' was removed as %s, but its state machine has seen %s",
+        call,
+        ending,
+        expected);
+    require(
+        expected != ExternalCallEnding.Kind.RESULT || answered.contains(call),
+        "'%s' has a result that the service never gave",
+        call);
+    if (ending.detail().startsWith("discarded")) {
+      coverage.count("call-discarded");
+    }
+  }
+
+  void requireEndedCallsRemoved() {
+    require(ended.isEmpty(), "these calls have ended, but can still run: %s", ended);
+  }
+
+  boolean hasId(AccountPosting call, UUID id) {
+    return call.equals(byId.get(id));
+  }
+
+  List<AccountPosting> open() {
+    return List.copyOf(open.values());
+  }
+
+  /** Returns them with the keys that an operator sees. */
+  List<Work> failingCharges() {
+    return stored.values().stream()
+        .filter(it -> it.call().verb() == Verb.CHARGE)
+        .map(Stored::record)
+        .filter(ExternalCallRecords::isFailedCall)
+        .map(it -> new Work(it.id(), ParkedWorkEntry.shownKey(it, -1)))
+        .toList();
+  }
+
+  private static void require(boolean holds, String message, Object... arguments) {
+    if (!holds) {
+      throw new InvariantViolation("47", message.formatted(arguments));
+    }
+  }
+}
