@@ -70,9 +70,6 @@ class ArchitectureTest {
               "internal.protocol.codec.CborCodec",
               "parses bytes in memory; catches Jackson's IOException"),
           Map.entry(
-              "internal.log.read.SingleBatchReader",
-              "reads for several threads; passes on an IOException"),
-          Map.entry(
               "internal.log.read.BatchReader",
               "reads for several threads; passes on an IOException"),
           Map.entry(

@@ -22,6 +22,7 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.BatchSource;
 import io.tidemark.internal.log.compaction.CleanerProgress;
 import io.tidemark.internal.log.compaction.LogCleaner;
+import io.tidemark.internal.log.read.OffsetSearch;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.protocol.PartitionId;
@@ -39,6 +40,7 @@ import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.quorum.model.VoterChange;
 import io.tidemark.internal.replica.ReplicaCore;
+import io.tidemark.internal.replica.model.DiskRead;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaSettings;
@@ -105,6 +107,16 @@ public class MutationPoints {
   /** The state of a compacted topic's log after an event. */
   public LogState applied(LogState log, LogEvent event) {
     return log.apply(event);
+  }
+
+  /** Whether a read may begin at this row of a segment's index. */
+  public boolean canStartAt(OffsetSearch search, long sequenceNr, long offset, boolean cleaned) {
+    return search.canStartAt(sequenceNr, offset, cleaned);
+  }
+
+  /** The read as the queue for the disk sees it. */
+  public DiskRead queued(DiskRead read) {
+    return read;
   }
 
   public CleanerProgress clean(LogCleaner cleaner, BatchSource source, long wallClockMs) {

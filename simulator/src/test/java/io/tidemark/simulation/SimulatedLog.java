@@ -7,9 +7,11 @@ import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.log.read.OffsetSearch;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.RecordSlice;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.SeededRandom;
 import io.tidemark.simulation.model.SimulatedBatch;
@@ -50,7 +52,7 @@ public final class SimulatedLog {
   /** The events as the journal stores them, as far as a read has needed them. */
   private final Map<LogEvent, ByteBuffer> encoded = new java.util.IdentityHashMap<>();
 
-  private BatchReader reader = new BatchReader(this::readEvents, "log");
+  private BatchReader reader = new BatchReader(new IndexedEvents(), "log");
 
   /** Up to here the log is known to hold what was committed. */
   long verified;
@@ -198,7 +200,7 @@ public final class SimulatedLog {
     if (keep < written) {
       written = keep;
       flushed = Math.min(flushed, keep);
-      reader = new BatchReader(this::readEvents, "log");
+      reader = new BatchReader(new IndexedEvents(), "log");
       batches.clear();
       for (int i = 0; i < written; i++) {
         track(i);
@@ -350,8 +352,63 @@ public final class SimulatedLog {
     }
   }
 
+  /** Reads the records around an offset, as the walk along a stream does. */
+  RecordBatch batchAt(long offset) throws IOException {
+    return originals != null
+        ? reader.batchAt(state(), offset)
+        : RecordBatches.list(read(offset, offset + 1, 1)).stream().findFirst().orElse(null);
+  }
+
+  /** A journal whose index has a row for every event, and slices of a few records. */
+  private final class IndexedEvents implements JournalEntrySource {
+    private static final int SLICE_BYTES = 200;
+
+    @Override
+    public void read(String id, long from, Visitor visitor) {
+      readEvents(from, visitor);
+    }
+
+    @Override
+    public long eventNear(String id, OffsetSearch search) {
+      for (long event = Math.min(written, search.until() - 1); event > search.from(); event--) {
+        ByteBuffer batches = batchesOf(event);
+        if (batches.hasRemaining()
+            && rules.canStartAt(search, event, batches.getLong(0), isCleaned(event))) {
+          return event;
+        }
+      }
+      return search.from();
+    }
+
+    @Override
+    public RecordBatch readIndexed(String id, OffsetSearch search) {
+      long event = eventNear(id, search);
+      ByteBuffer batches = batchesOf(event);
+      for (RecordSlice slice : RecordSlice.split(batches, SLICE_BYTES)) {
+        RecordBatch batch =
+            slice.batchAt(batches.slice(slice.position(), slice.length()), search.offset());
+        if (batch != null && search.matches(event, batch, isCleaned(event))) {
+          return batch;
+        }
+      }
+      return null;
+    }
+
+    private boolean isCleaned(long sequenceNr) {
+      return events.get((int) sequenceNr - 1) instanceof LogEvent.BatchesCleaned;
+    }
+
+    private ByteBuffer batchesOf(long sequenceNr) {
+      LogEvent event = events.get((int) sequenceNr - 1);
+      if (event instanceof LogEvent.BatchesCleaned cleaned) {
+        return cleaned.content().buffer().slice();
+      }
+      return event instanceof BatchesAppended appended ? appended.batches().slice() : NOTHING;
+    }
+  }
+
   /** Events are gone as soon as the log's state allows their deletion. */
-  private void readEvents(String id, long from, JournalEntrySource.Visitor visitor) {
+  private void readEvents(long from, JournalEntrySource.Visitor visitor) {
     long next = Math.max(from, state().firstLiveSequenceNr());
     while (next <= written
         && visitor.entry(

@@ -13,9 +13,11 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.replica.PendingRequests;
 import io.tidemark.internal.replica.ReplicaCore;
+import io.tidemark.internal.replica.model.DiskRead;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaNotice;
 import io.tidemark.internal.replication.ReplicaEffect;
@@ -48,6 +50,8 @@ public final class SimulatedReplica {
   private BackupLogReader restored;
   private final SimulatedCleaner cleaner = new SimulatedCleaner(this);
   private final SimulatedArchiver archive;
+  private final SimulatedDiskReads fetches;
+  private final SimulatedDiskReads lookups;
 
   /** What the invariants saw of it last. */
   final Seen seen = new Seen();
@@ -71,6 +75,8 @@ public final class SimulatedReplica {
     this.sim = node.sim;
     this.partition = partition;
     this.log = node.logOrNew(partition);
+    this.fetches = new SimulatedDiskReads(node, () -> !stopped);
+    this.lookups = new SimulatedDiskReads(node, () -> !stopped);
     this.archive = new SimulatedArchiver(this);
     this.core =
         sim.archive.settings() != null
@@ -224,7 +230,10 @@ public final class SimulatedReplica {
       if (log.indexOf(read.from()) + CACHED_BATCHES >= log.batches().size()) {
         answer(read.token(), read.answerWith(records));
       } else {
-        answerFromDisk(read.token(), read.answerWith(records));
+        fetches.run(
+            DiskRead.of(read),
+            limit -> answer(read.token(), read.answerWith(below(limit, records))),
+            () -> answer(read.token(), read.failed(ErrorCode.OFFSET_NOT_AVAILABLE)));
       }
       if (read.throttled()) {
         int sent = records.remaining();
@@ -240,9 +249,17 @@ public final class SimulatedReplica {
       answer(answer.token(), answer.response());
     } else if (effect instanceof ReplicaEffect.FindAndAnswer find) {
       answerFromDisk(
-          find.token(), find.log().hasRemotePart() ? archive.find(find, found(find)) : found(find));
+          DiskRead.of(find),
+          find.token(),
+          find.log().hasRemotePart() ? archive.find(find, found(find)) : found(find),
+          ListOffsetsResponse.failed(
+              ErrorCode.OFFSET_NOT_AVAILABLE, find.notFound().currentLeader()));
     } else if (effect instanceof ReplicaEffect.WalkAndAnswer walk) {
-      answerFromDisk(walk.token(), walked(walk));
+      answerFromDisk(
+          DiskRead.of(walk),
+          walk.token(),
+          walked(walk),
+          ReadStreamResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE));
     } else if (effect instanceof ReplicaEffect.KeepFetch fetch) {
       pendingRequests.keep(fetch);
     } else if (effect instanceof ReplicaEffect.Push push) {
@@ -283,13 +300,7 @@ public final class SimulatedReplica {
 
   private ReadStreamResponse walked(ReplicaEffect.WalkAndAnswer walk) {
     try {
-      return ReadStreamResponse.of(
-          walk.walk()
-              .read(
-                  offset ->
-                      RecordBatches.list(log.read(offset, walk.committed(), 1)).stream()
-                          .findFirst()
-                          .orElse(null)));
+      return ReadStreamResponse.of(walk.walk().read(log::batchAt));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -363,13 +374,19 @@ public final class SimulatedReplica {
     sim.network.send(from, node.id, sent, () -> give(new ReplicaInput.Answered(requestId, sent)));
   }
 
-  private void answerFromDisk(long token, ReplicaResponse response) {
-    if (node.readNanos == 0) {
-      answer(token, response);
-    } else {
-      node.after(
-          node.readNanos, Kind.DISK, "a slow read", () -> answer(token, response), () -> !stopped);
-    }
+  private void answerFromDisk(
+      DiskRead read, long token, ReplicaResponse response, ReplicaResponse dropped) {
+    lookups.run(read, limit -> answer(token, response), () -> answer(token, dropped));
+  }
+
+  /** A fetch that has joined an earlier one gets only the batches below that one's limit. */
+  private static ByteBuffer below(long limit, ByteBuffer records) {
+    int bytes =
+        RecordBatches.list(records).stream()
+            .filter(it -> it.baseOffset() < limit)
+            .mapToInt(RecordBatch::sizeInBytes)
+            .sum();
+    return records.slice(records.position(), bytes);
   }
 
   private void answer(long token, ReplicaResponse response) {

@@ -170,6 +170,7 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
   public CompletableFuture<BatchReader.OffsetAndTimestamp> find(
       LogState log, long timestamp, long limit) {
     long until = Math.min(limit, log.localStartOffset());
+    var key = List.of(folder, timestamp, log.startOffset(), until, log.epochs().epochAt(until - 1));
     return retried(
         ATTEMPTS,
         () ->
@@ -179,7 +180,9 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
                         objects.start() <= log.startOffset()
                             && has(objects, log.localStartOffset() - 1, log))
                 .thenCompose(
-                    cover -> cache.run(() -> search(cover, timestamp, log.startOffset(), until))));
+                    cover ->
+                        cache.getUncached(
+                            key, () -> search(cover, timestamp, log.startOffset(), until))));
   }
 
   private BatchReader.OffsetAndTimestamp search(
@@ -214,7 +217,9 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
    * @param epoch that of the record before the local start
    */
   public CompletableFuture<RemotePartInstalled> install(long start, long localStart, int epoch) {
-    return retried(ATTEMPTS, () -> cache.run(() -> installOnce(start, localStart, epoch)));
+    var key = List.of(folder, start, localStart, epoch);
+    return retried(
+        ATTEMPTS, () -> cache.getUncached(key, () -> installOnce(start, localStart, epoch)));
   }
 
   private RemotePartInstalled installOnce(long start, long localStart, int epoch) {

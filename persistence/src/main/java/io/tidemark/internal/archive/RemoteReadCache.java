@@ -69,9 +69,14 @@ public final class RemoteReadCache {
     return (CompletableFuture<T>) entry.result;
   }
 
-  /** Runs a read whose result is not kept. */
+  /** Joins the pending read for the key, or starts the read. The result is not kept. */
+  <T> CompletableFuture<T> getUncached(Object key, Supplier<T> read) {
+    // A copy, because a caller that completes the future with a timeout would cancel the callback.
+    return get(key, read, result -> 0).whenComplete((result, failure) -> forget(key)).copy();
+  }
+
   @SuppressWarnings("unchecked")
-  <T> CompletableFuture<T> run(Supplier<T> read) {
+  private <T> CompletableFuture<T> run(Supplier<T> read) {
     return (CompletableFuture<T>) reads.run(read::get);
   }
 

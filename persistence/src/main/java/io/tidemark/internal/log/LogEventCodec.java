@@ -223,6 +223,28 @@ public final class LogEventCodec {
     }
   }
 
+  /**
+   * Finds the record batches of an encoded event without decoding it. The bytes between the two
+   * positions may be anything.
+   *
+   * @return the position of the first batch, or −1 if the bytes are not an event with batches
+   */
+  public static int positionOfBatches(ByteBuffer bytes, int from, int to) {
+    int room = to - from - HEAD - RecordBatch.HEADER_BYTES;
+    if (room < 0
+        || bytes.get(from) != VERSION
+        || (bytes.get(from + 1) != APPENDED && !isCleaned(bytes, from))) {
+      return -1;
+    }
+    int fields = bytes.getInt(from + 2);
+    return fields < 0 || fields > room ? -1 : from + HEAD + fields;
+  }
+
+  /** Returns whether the encoded event at the position is a {@link BatchesCleaned}. */
+  public static boolean isCleaned(ByteBuffer bytes, int position) {
+    return bytes.get(position + 1) == CLEANED;
+  }
+
   private static LogEvent read(byte kind, ByteBuffer in) {
     return switch (kind) {
       case APPENDED -> new BatchesAppended(NO_BATCHES, in.getLong(), in.getLong());

@@ -36,7 +36,10 @@ public record StreamWalk(
   /** The committed batches of a log. */
   @FunctionalInterface
   public interface Batches {
-    /** The batch that covers an offset; null when the log has none. */
+    /**
+     * Returns the batch that covers an offset, or a part of it that does; null when the log has
+     * none.
+     */
     RecordBatch at(long offset) throws IOException;
   }
 
@@ -102,6 +105,9 @@ public record StreamWalk(
     private final Batches log;
     private RecordBatch batch;
 
+    /** The offset of the first record, which is above the base offset in a part of a batch. */
+    private long firstOffset;
+
     /** The batch's records, once a second one is needed. */
     private List<Record> records;
 
@@ -112,7 +118,7 @@ public record StreamWalk(
     }
 
     Record recordAt(long offset) throws IOException {
-      if (batch != null && offset >= batch.baseOffset()) {
+      if (batch != null && offset >= firstOffset) {
         records = records == null ? batch.records() : records;
         int found = BinarySearch.first(records, it -> it.offset() >= offset);
         return found < records.size() && records.get(found).offset() == offset
@@ -126,7 +132,9 @@ public record StreamWalk(
         return null;
       }
       readBytes += batch.sizeInBytes();
+      firstOffset = offset;
       for (RecordReader reader = batch.reader(); reader.next(); ) {
+        firstOffset = Math.min(firstOffset, reader.offset());
         if (reader.offset() == offset) {
           return reader.record();
         }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.archive;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,7 +9,9 @@ import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -60,5 +63,24 @@ class RemoteReadCacheTest {
 
     assertTrue(failed.isCompletedExceptionally());
     assertFalse(get("a").isDone());
+  }
+
+  @Test
+  void a_repeated_search_joins_the_running_one_whose_result_is_not_kept() {
+    List<CompletableFuture<Object>> started = new ArrayList<>();
+    var slow =
+        new RemoteReadCache(
+            read -> {
+              started.add(new CompletableFuture<>());
+              return started.get(started.size() - 1);
+            },
+            MemoryBudget.unlimited().open(MemoryCategory.ARCHIVE, "cache"));
+    slow.getUncached("search", () -> 1).cancel(false);
+    CompletableFuture<Integer> retry = slow.getUncached("search", () -> 1);
+
+    started.get(0).complete(1);
+
+    assertThat(retry).isCompletedWithValue(1);
+    assertThat(slow.getUncached("search", () -> 2)).isNotDone();
   }
 }

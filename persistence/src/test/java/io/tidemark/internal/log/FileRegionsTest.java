@@ -5,11 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.internal.journal.log.DamagedLogException;
 import io.tidemark.internal.journal.log.LogFixture;
-import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
-import io.tidemark.internal.journal.segment.EntryEncoder;
-import io.tidemark.internal.journal.segment.WriteBufferPool;
 import io.tidemark.internal.log.read.BatchReader;
-import io.tidemark.internal.log.read.SingleBatchReader;
 import io.tidemark.internal.record.FileRegion;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
@@ -45,11 +41,7 @@ class FileRegionsTest {
 
   private void add(LogEvent event) throws IOException {
     state = state.apply(event);
-    long number = state.sequenceNr();
-    EntryEncoder encoder = new EntryEncoder(new WriteBufferPool(0), 0);
-    encoder.add(number, 1, 4, "m", "", "writer", false, into -> LogEventCodec.encode(event, into));
-    files.log(ID).append(new EncodedAtomicWrite(ID, number, number, encoder.finish()), false);
-    files.log(ID).acknowledge(number);
+    LogFixtures.write(files.log(ID), state.sequenceNr(), event);
   }
 
   private void append(int batches, int bytes) throws IOException {
@@ -104,44 +96,14 @@ class FileRegionsTest {
   }
 
   @Test
-  void a_batch_by_position_equals_the_one_of_a_read_and_needs_no_second_scan() throws IOException {
-    int[] scans = {0};
-    SingleBatchReader finder =
-        new SingleBatchReader(
-            (id, from, visitor) -> {
-              scans[0]++;
-              files.logs().read(id, from, visitor);
-            },
-            ID);
-    for (int i = 0; i < 300; i++) {
-      append(2 + random.nextInt(3), random.nextInt(4_000));
-      long committed = state.endOffset() - 1;
-      long offset = random.nextLong(committed);
-      assertEquals(offset, finder.find(state, offset, committed).baseOffset());
-      if (random.nextInt(3) == 0) {
-        add(new LogEvent.LogTruncated(committed));
-      }
-    }
-    for (int round = 0; round < 2; round++) {
-      scans[0] = 0;
-      for (long offset = state.endOffset() - 1; offset >= 0; offset--) {
-        assertEquals(
-            reader.read(state, offset, offset + 1, 1),
-            finder.find(state, offset, state.endOffset()).buffer());
-      }
-    }
-    assertEquals(0, scans[0]);
-  }
-
-  @Test
   void a_batch_by_position_is_checked_for_damage() throws IOException {
-    SingleBatchReader finder = new SingleBatchReader(files.logs(), ID);
+
     append(1, 200_000);
-    finder.find(state, 0, 1);
+    reader.batchAt(state, 0);
 
     LogFixture.damage(files.segments(ID).get(0), 150_000);
 
-    assertThrows(DamagedLogException.class, () -> finder.find(state, 0, 1));
+    assertThrows(DamagedLogException.class, () -> reader.batchAt(state, 0));
   }
 
   @Test

@@ -1,6 +1,10 @@
 package io.tidemark.internal.log;
 
 import io.tidemark.common.Compression;
+import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
+import io.tidemark.internal.journal.segment.EntryEncoder;
+import io.tidemark.internal.journal.segment.WriteBufferPool;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.log.read.JournalEntrySource;
 import io.tidemark.internal.record.RecordBatchBuilder;
@@ -33,6 +37,14 @@ public final class LogFixtures {
     new Random(baseOffset).nextBytes(value);
     builder.append(0, null, ByteBuffer.wrap(value), List.of());
     return builder.build(baseOffset, epoch);
+  }
+
+  /** Appends an event to real files, and makes it visible to readers. */
+  public static void write(SegmentLog log, long number, LogEvent event) throws IOException {
+    EntryEncoder encoder = new EntryEncoder(new WriteBufferPool(0), 0);
+    encoder.add(number, 1, 4, "m", "", "writer", false, into -> LogEventCodec.encode(event, into));
+    log.append(new EncodedAtomicWrite(log.persistenceId, number, number, encoder.finish()), false);
+    log.acknowledge(number);
   }
 
   private static RecordBatchBuilder builder(long baseOffset, int count) {

@@ -286,13 +286,14 @@ final class WireFormat {
     put(out, r.partition());
     StreamWalk walk = r.walk();
     out.putLong(walk.offset()).putLong(walk.minOffset()).putLong(walk.minNumber());
-    out.putInt(walk.maxBytes()).putInt(walk.maxValueBytes());
+    out.putInt(walk.maxBytes()).putInt(walk.maxValueBytes()).putInt(r.maxWaitMs());
   }
 
   static ReadStreamRequest readStreamRequest(ByteBuffer in) {
     return new ReadStreamRequest(
         partition(in),
-        new StreamWalk(in.getLong(), in.getLong(), in.getLong(), in.getInt(), in.getInt()));
+        new StreamWalk(in.getLong(), in.getLong(), in.getLong(), in.getInt(), in.getInt()),
+        in.getInt());
   }
 
   static void put(ByteBuffer out, ReadStreamResponse r) {

@@ -3,6 +3,7 @@ package io.tidemark.internal.catalog;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.CoveringObjects;
 import io.tidemark.internal.archive.ObjectPrefetcher;
+import io.tidemark.internal.archive.RangePrefetcher;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
@@ -10,6 +11,7 @@ import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.record.ParsedBatches;
@@ -18,6 +20,7 @@ import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.TransactionMarker;
 import io.tidemark.internal.replication.follower.FollowerLogRules;
 import io.tidemark.internal.replication.leader.PendingBatches;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -52,8 +55,7 @@ public final class BackupLogReader {
   private List<ObjectName> remote;
   private CoveringObjects cover;
 
-  /** The last object with several ranges. No batches stay in memory between two events. */
-  private ArchivedObject largeObject;
+  private final RangePrefetcher largeObjects;
 
   /**
    * @param partition as the restored cluster names it
@@ -63,6 +65,17 @@ public final class BackupLogReader {
     this.catalogs = catalogs;
     this.restore = restore;
     this.partition = partition;
+    this.largeObjects = new RangePrefetcher(catalogs.readers());
+  }
+
+  /** Allows downloading the batches of later events in advance, as far as the account has room. */
+  public void startReadingAhead(MemoryAccount memory) {
+    largeObjects.start(memory);
+  }
+
+  /** Frees what was read ahead. From now on, no batches stay in memory between two events. */
+  public void stopReadingAhead() {
+    largeObjects.stop();
   }
 
   /** The same partition in the backup. */
@@ -185,10 +198,7 @@ public final class BackupLogReader {
   private List<RecordBatch> read(long from) {
     List<ObjectName> small = smallObjectsAt(from);
     if (small.isEmpty()) {
-      if (largeObject == null || !largeObject.name().equals(cover.objectAt(from))) {
-        largeObject = ArchivedObject.open(folder, cover.objectAt(from));
-      }
-      return batchesIn(largeObject, largeObject.rangeOf(from), from);
+      return batchesIn(cover.objectAt(from), largeObjects.read(folder, cover, from), from);
     }
     ObjectPrefetcher objects = catalogs.readers().open(folder, small);
     List<RecordBatch> batches = new ArrayList<>();
@@ -197,7 +207,7 @@ public final class BackupLogReader {
       for (ObjectName name : small) {
         ArchivedObject object = objects.next();
         for (int i = object.rangeOf(next); i < object.ranges(); i++) {
-          batches.addAll(batchesIn(object, i, next));
+          batches.addAll(batchesIn(name, object.read(i), next));
         }
         next = name.end();
       }
@@ -224,9 +234,9 @@ public final class BackupLogReader {
     return rest.subList(0, count);
   }
 
-  private List<RecordBatch> batchesIn(ArchivedObject object, int range, long from) {
-    long until = Math.min(cover.end(), object.name().end());
-    return RecordBatches.list(object.read(range)).stream()
+  private List<RecordBatch> batchesIn(ObjectName object, ByteBuffer range, long from) {
+    long until = Math.min(cover.end(), object.end());
+    return RecordBatches.list(range).stream()
         .filter(it -> it.nextOffset() > from && it.baseOffset() < until)
         .toList();
   }

@@ -41,7 +41,6 @@ import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.replication.leader.FollowerProgress;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.retry.RequestIdGenerator;
-import io.tidemark.internal.stream.StreamWalk;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -393,7 +392,7 @@ public class ReplicaCore {
       return;
     }
     if (request instanceof ReadStreamRequest read && request.partition().equals(partition)) {
-      readStream(ask.token(), read.walk(), step);
+      readStream(ask.token(), read, step);
       return;
     }
     // The broker may still replace the log of a replica that it sees as offline.
@@ -426,14 +425,19 @@ public class ReplicaCore {
     step.answer(ask.token(), request.refused(error, currentLeader(), reason));
   }
 
-  private void readStream(long token, StreamWalk walk, ReplicaStep step) {
+  /** Returns whether it is this replica's turn to read its backup. Only then may it read ahead. */
+  public boolean hasRestoreTurn() {
+    return role instanceof RestoringCore restoring && restoring.hasTurn();
+  }
+
+  private void readStream(long token, ReadStreamRequest request, ReplicaStep step) {
     LogState log = role == Idle.ENDED ? null : log();
     long committed =
         log == null || log.isHalfCopied() ? 0 : Math.min(highWatermark, log.endOffset());
-    if (log == null || walk.offset() >= committed) {
+    if (log == null || request.walk().offset() >= committed) {
       step.answer(token, ReadStreamResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE));
     } else {
-      step.add(new ReplicaEffect.WalkAndAnswer(token, walk, committed, log));
+      step.add(new ReplicaEffect.WalkAndAnswer(token, request.walk(), request.maxWaitMs(), log));
     }
   }
 

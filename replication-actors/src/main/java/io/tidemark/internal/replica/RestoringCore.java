@@ -42,6 +42,7 @@ final class RestoringCore implements ReplicaRole.Active {
   private LogEvent unwritten;
 
   private boolean complete;
+  private boolean hasTurn;
 
   /** The last read, if it has failed. */
   private ReplicaInput.BackupRead failed;
@@ -98,6 +99,7 @@ final class RestoringCore implements ReplicaRole.Active {
     }
     if (mayRead() && reading.isDue(step.now())) {
       reading.retryAt(turns.opensAt(this, step.now()));
+      hasTurn = reading.isDue(step.now());
       String full = disk.get().refusal();
       if (reading.isDue(step.now()) && full != null) {
         read(new ReplicaInput.BackupRead(reading.send(NEVER), null, full, false), step);
@@ -139,7 +141,12 @@ final class RestoringCore implements ReplicaRole.Active {
     return writer.log().highWatermark();
   }
 
+  boolean hasTurn() {
+    return hasTurn;
+  }
+
   void releaseTurn() {
+    hasTurn = false;
     turns.leave(this);
   }
 

@@ -157,8 +157,8 @@ public sealed interface ReplicaEffect {
     }
   }
 
-  /** Reads a page of a stream from the batches below {@code committed}, and answers with it. */
-  record WalkAndAnswer(long token, StreamWalk walk, long committed, LogState log)
+  /** Reads a page of a stream that begins at a committed offset, and answers with it. */
+  record WalkAndAnswer(long token, StreamWalk walk, int maxWaitMs, LogState log)
       implements ReplicaEffect {}
 
   /**

@@ -104,6 +104,13 @@ public enum Mutant implements Supplier<MutationPoints> {
       TransactionMutants.OpenTransactionForgotten::new, SimulationProfile.TRANSACTIONS),
   /** A follower that is behind its leader's pass continues at its own end, as in Kafka. */
   FOLLOWER_GOES_ON(CompactionMutants.FollowerGoesOn::new, SimulationProfile.UNCLEAN_COMPACTION),
+  /** A repeated request starts another disk read instead of joining the running one. */
+  RETRY_READS_AGAIN(ReadMutants.RetryReadsAgain::new, SimulationProfile.ENDLESS),
+  /**
+   * A search in a segment's index mistakes the copies that compaction wrote for appended batches.
+   */
+  INDEX_IGNORES_COMPACTION(
+      ReadMutants.IndexIgnoresCompaction::new, SimulationProfile.UNCLEAN_COMPACTION),
   /** A copy continues although the leader has finished another pass. */
   PASSES_MIXED(CompactionMutants.PassesMixed::new, SimulationProfile.UNCLEAN_COMPACTION),
   /**

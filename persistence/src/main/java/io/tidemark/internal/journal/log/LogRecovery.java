@@ -236,11 +236,11 @@ public final class LogRecovery {
    */
   private void scan(Segment segment) throws IOException {
     goodEnd = SegmentHeader.SIZE;
-    IndexFile.load(segment);
     if (marks.endIn(segment)) {
       highest = marks.durable();
       goodEnd = marks.position();
     }
+    IndexFile.recover(segment, goodEnd);
     long began = goodEnd;
     EntryCursor cursor = new EntryCursor(segment, goodEnd, segment.allocated());
     long previous = highest;
@@ -249,7 +249,7 @@ public final class LogRecovery {
         && cursor.sequenceNr() > previous) {
       previous = cursor.sequenceNr();
       durable = Math.max(durable, cursor.durableSequenceNr());
-      segment.index.note(previous, cursor.entryAt());
+      cursor.addToIndex();
       if (!cursor.continues()) {
         highest = previous;
         goodEnd = cursor.position();
@@ -297,7 +297,7 @@ public final class LogRecovery {
     }
     for (Segment segment : segments.subList(first, segments.size())) {
       long from = Math.min(durable, settled);
-      segment.settle(segment.index.positionBefore(from, SegmentHeader.SIZE));
+      segment.settle(segment.index.positionBefore(from));
     }
     if (cut > 0) {
       LOG.warn(

@@ -4,7 +4,7 @@ import io.tidemark.internal.journal.segment.EntryCursor;
 import io.tidemark.internal.journal.segment.IndexFile;
 import io.tidemark.internal.journal.segment.Segment;
 import io.tidemark.internal.journal.segment.SegmentHeader;
-import io.tidemark.internal.journal.segment.SparseIndex;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -20,9 +20,14 @@ import java.util.NavigableMap;
  *     segments meanwhile
  * @param deleted entries up to here are hidden
  * @param upTo the last visible entry
+ * @param failures is told when a rebuilt index cannot be stored
  */
 public record LogView(
-    String persistenceId, NavigableMap<Long, Segment> segments, long deleted, long upTo) {
+    String persistenceId,
+    NavigableMap<Long, Segment> segments,
+    long deleted,
+    long upTo,
+    BackgroundFailures failures) {
   public interface Reader {
     /**
      * Handles the cursor's current entry. Its bytes are valid only during the call. Returns false
@@ -88,23 +93,10 @@ public record LogView(
     }
   }
 
-  /** The last entry up to this one whose position is known; 0 for none. */
-  long indexedUpTo(long sequenceNr) throws IOException {
-    Map.Entry<Long, Segment> at = segments.floorEntry(sequenceNr);
-    return at == null ? 0 : indexOf(at.getValue()).sequenceNrUpTo(sequenceNr, at.getKey());
-  }
-
-  private static SparseIndex indexOf(Segment segment) throws IOException {
-    if (segment.index.size() == 0) {
-      IndexFile.load(segment);
-    }
-    return segment.index;
-  }
-
   private boolean read(
       Segment segment, long from, long last, ByteBuffer buffer, boolean little, Reader reader)
       throws IOException {
-    long start = indexOf(segment).positionBefore(from, SegmentHeader.SIZE);
+    long start = IndexFile.lookUp(segment, failures, index -> index.positionBefore(from));
     EntryCursor cursor = new EntryCursor(segment, start, segment.allocated(), buffer);
     if (little) {
       cursor.readLittleAhead();
@@ -121,7 +113,6 @@ public record LogView(
             "unreadable entry");
       }
       previous = cursor.sequenceNr();
-      segment.index.note(previous, cursor.entryAt());
       if (previous >= from && previous <= last && !reader.on(cursor)) {
         return false;
       }

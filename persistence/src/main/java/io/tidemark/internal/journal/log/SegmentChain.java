@@ -119,6 +119,9 @@ final class SegmentChain {
     SegmentHeader header = SegmentHeader.create(end.highest() + 1, end.durable(), capacity);
     Segment next = Segment.create(context.files(), folder, spare, header);
     names.ofSegment();
+    if (last != null && last.index.size() > 1) {
+      last.index.unload();
+    }
     segments.put(next.header.firstSequenceNr(), next);
     last = next;
     context.metrics().segments(1);

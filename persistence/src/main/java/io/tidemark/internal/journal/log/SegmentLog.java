@@ -170,6 +170,7 @@ public final class SegmentLog {
     try {
       Segment segment = files.segments().prepareAppend(write, end);
       long position = segment.append(write.bytes(), zeroAhead);
+      segment.index.add(write.bytes(), position);
       UnflushedWrite placed =
           new UnflushedWrite(this, segment, position, write.bytes(), write.lastSequenceNr());
       end.appended(write.lastSequenceNr());
@@ -360,7 +361,8 @@ public final class SegmentLog {
 
   LogView view() throws IOException {
     long upTo = acknowledged();
-    return new LogView(persistenceId, files.segments().all(), checkpoints.deleted(), upTo);
+    return new LogView(
+        persistenceId, files.segments().all(), checkpoints.deleted(), upTo, context.failures());
   }
 
   /** Throws {@link DamagedLogException} if a segment's file is missing or has a wrong header. */

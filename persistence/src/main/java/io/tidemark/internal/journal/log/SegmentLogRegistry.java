@@ -8,6 +8,8 @@ import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.files.LogFolderNames;
 import io.tidemark.internal.journal.segment.SegmentSizes;
 import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.log.read.OffsetSearch;
+import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
@@ -112,8 +114,16 @@ public final class SegmentLogRegistry implements JournalEntrySource {
   }
 
   @Override
-  public long indexedUpTo(String persistenceId, long sequenceNr) throws IOException {
-    return log(persistenceId).view().indexedUpTo(sequenceNr);
+  public long eventNear(String persistenceId, OffsetSearch search) throws IOException {
+    IndexedBlock block = IndexedBlock.find(log(persistenceId).view(), search);
+    return block == null ? search.from() : Math.max(search.from(), block.row().sequenceNr());
+  }
+
+  @Override
+  public RecordBatch readIndexed(String persistenceId, OffsetSearch search) throws IOException {
+    LogView view = log(persistenceId).view();
+    IndexedBlock block = search.from() <= view.deleted() ? null : IndexedBlock.find(view, search);
+    return block == null ? null : block.read(search);
   }
 
   /** The logs that were truncated, with the number of bytes. */

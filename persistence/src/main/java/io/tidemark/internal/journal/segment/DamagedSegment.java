@@ -60,7 +60,7 @@ public final class DamagedSegment extends Segment {
   }
 
   @Override
-  void read(ByteBuffer into, long position) throws IOException {
+  public void read(ByteBuffer into, long position) throws IOException {
     if (tryToRead(into, position)) {
       return;
     }

@@ -109,6 +109,11 @@ public final class EntryCursor {
     return position;
   }
 
+  /** Adds the current entry to the segment's index. */
+  public void addToIndex() {
+    segment.index.add(chunk, field(0), entryAt);
+  }
+
   public long entryAt() {
     return entryAt;
   }

@@ -95,7 +95,7 @@ public final class EntryFormat {
         crc, Crc32cCombiner.of(bytes, payloadEnd, at + length), at + length - payloadEnd);
   }
 
-  private static int stringsLength(ByteBuffer bytes, int at) {
+  static int stringsLength(ByteBuffer bytes, int at) {
     return Short.toUnsignedInt(bytes.getShort(at + MANIFEST_LENGTH))
         + Short.toUnsignedInt(bytes.getShort(at + EVENT_MANIFEST_LENGTH))
         + Short.toUnsignedInt(bytes.getShort(at + WRITER_LENGTH));

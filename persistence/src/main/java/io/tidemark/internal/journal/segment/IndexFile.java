@@ -1,58 +1,76 @@
 package io.tidemark.internal.journal.segment;
 
 import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.zip.CRC32C;
+import java.nio.file.StandardOpenOption;
+import java.util.function.Function;
 import org.slf4j.Logger;
 
 /**
- * Stores a segment's sparse index in a file beside it. The index only speeds up reads. If it is
- * missing, old or damaged, reading the segment rebuilds it.
+ * Stores a segment's {@link SparseIndex} in a file beside it. The file is only a cache: if it is
+ * missing, outdated or damaged, the first read rebuilds it from the segment. It contains no keys or
+ * values, and is deleted with its segment.
  */
 public final class IndexFile {
   private static final Logger LOG = EscapingLogger.of(IndexFile.class);
   private static final int MAGIC = 0x544d4958;
-  private static final int VERSION = 1;
+  private static final int VERSION = 2;
   private static final int FIXED = 32;
   private static final int CRC_AT = 24;
-  private static final int POINT = 16;
+
+  /** Smaller files are read into the heap, because they are not worth a memory mapping. */
+  private static final int MIN_MAPPED_BYTES = 8 << 10;
+
+  /** Half of what Linux allows a process by default. A JVM crashes when it has no mappings left. */
+  private static final int MAX_MAPPINGS = 32_000;
 
   private IndexFile() {}
 
   /**
    * Writes the index without a flush. The checksum detects a file that a power loss has damaged. A
    * disk error is only reported.
+   *
+   * @return false after a disk error
    */
-  public static void write(Segment segment, BackgroundFailures failures) {
+  public static boolean write(Segment segment, BackgroundFailures failures) {
     // The writer that fills a segment and a snapshot's checkpoint may write the index at the
     // same time.
     synchronized (segment.index) {
       try {
-        replace(segment);
+        if (segment.index.isComplete()) {
+          replace(segment);
+        }
+        return true;
       } catch (IOException e) {
         failures.reportBriefly("Storing the index of a segment", e);
         LOG.warn(
-            "Cannot write the index of {}; reads begin at the segment's start instead: {}",
+            "Cannot write the index of {}; it will be rebuilt from the segment when needed: {}",
             segment.file,
             e.toString());
+        return false;
       }
     }
   }
 
   private static void replace(Segment segment) throws IOException {
-    ByteBuffer points = segment.index.encode();
-    ByteBuffer bytes = ByteBuffer.allocate(FIXED + points.remaining());
+    ByteBuffer rows = segment.index.encode();
+    ByteBuffer bytes = ByteBuffer.allocate(FIXED + rows.remaining());
     bytes.putInt(MAGIC).putInt(VERSION);
-    bytes.putInt(segment.header.salt()).putInt(points.remaining() / POINT);
-    bytes.putLong(segment.header.firstSequenceNr());
+    bytes.putInt(segment.header.salt()).putInt(rows.remaining());
+    bytes.putLong(segment.index.end());
     bytes.position(FIXED);
-    bytes.put(points).flip();
+    bytes.put(rows).flip();
     bytes.putInt(CRC_AT, crc(bytes));
     Path file = SegmentFiles.indexOf(segment.file);
     Path next = DurableFiles.next(file);
@@ -62,45 +80,123 @@ public final class IndexFile {
         DurableFiles.writeFully(channel, bytes, 0);
       }
       DurableFiles.rename(next, file);
+      if (Files.notExists(segment.file)) {
+        // The segment was deleted while a reader rebuilt its index.
+        Files.deleteIfExists(file);
+      }
     } catch (IOException e) {
       DurableFiles.discard(next, e);
       throw e;
     }
   }
 
-  /** Loads the segment's index from its file, if there is a valid one. The index must be empty. */
-  public static void load(Segment segment) {
-    ByteBuffer bytes;
-    try {
-      bytes = ByteBuffer.wrap(DurableFiles.readAllBytes(SegmentFiles.indexOf(segment.file)));
-    } catch (NoSuchFileException e) {
-      return;
-    } catch (IOException e) {
-      LOG.warn(
-          "Cannot read index {}; the segment is read instead: {}",
-          SegmentFiles.indexOf(segment.file),
-          e.toString());
-      return;
-    }
-    if (bytes.limit() < FIXED
-        || bytes.getInt(CRC_AT) != crc(bytes)
-        || bytes.getInt() != MAGIC
-        || bytes.getInt() != VERSION
-        || bytes.getInt() != segment.header.salt()
-        || bytes.getInt() != (bytes.limit() - FIXED) / POINT
-        || bytes.getLong() != segment.header.firstSequenceNr()) {
-      return;
-    }
-    bytes.position(FIXED);
-    while (bytes.hasRemaining()) {
-      segment.index.note(bytes.getLong(), bytes.getLong());
+  /** Runs a lookup in the segment's index, which is first loaded or rebuilt if necessary. */
+  public static <T> T lookUp(
+      Segment segment, BackgroundFailures failures, Function<SparseIndex, T> lookup) {
+    SparseIndex index = segment.index;
+    synchronized (index) {
+      try {
+        if (!index.isComplete()) {
+          if (index.size() == 0) {
+            load(segment, true);
+          }
+          complete(segment, failures);
+        }
+        return lookup.apply(index);
+      } catch (InternalError e) {
+        // This is how the JVM reports a disk error in a mapped file.
+        warnUnreadable(segment, e);
+        index.unload();
+        complete(segment, failures);
+        return lookup.apply(index);
+      }
     }
   }
 
-  private static int crc(ByteBuffer bytes) {
-    CRC32C crc = new CRC32C();
-    crc.update(bytes.slice(0, CRC_AT));
-    crc.update(bytes.slice(FIXED, bytes.limit() - FIXED));
-    return (int) crc.getValue();
+  private static void complete(Segment segment, BackgroundFailures failures) {
+    long storedEnd = segment.index.end();
+    if (addEntries(segment, segment.allocated())) {
+      segment.index.markComplete();
+      if (segment.index.end() > storedEnd && segment.index.size() > 1 && write(segment, failures)) {
+        load(segment, true);
+      }
+    }
+  }
+
+  /**
+   * Loads the index of a segment that may get further writes, and adds the entries before the
+   * position that the file lacks. The caller adds the later entries.
+   */
+  public static void recover(Segment segment, long position) {
+    load(segment, false);
+    addEntries(segment, position);
+    segment.index.markComplete();
+  }
+
+  /**
+   * Returns false after a disk error. Reporting damage is left to the read that needs the entry.
+   */
+  private static boolean addEntries(Segment segment, long limit) {
+    EntryCursor cursor = new EntryCursor(segment, segment.index.end(), limit);
+    // Usually, the index lacks nothing.
+    cursor.readLittleAhead();
+    try {
+      while (cursor.advance()) {
+        cursor.addToIndex();
+      }
+      return true;
+    } catch (IOException e) {
+      LOG.debug("Cannot rebuild the index of {}", segment.file, e);
+      return false;
+    }
+  }
+
+  private static void load(Segment segment, boolean mayMap) {
+    try (FileChannel channel =
+        FileChannel.open(SegmentFiles.indexOf(segment.file), StandardOpenOption.READ)) {
+      ByteBuffer header = read(channel, 0, FIXED);
+      long size = channel.size() - FIXED;
+      if (header.limit() == FIXED
+          && header.getInt(CRC_AT) == crc(header)
+          && header.getInt() == MAGIC
+          && header.getInt() == VERSION
+          && header.getInt() == segment.header.salt()
+          && header.getInt() == size) {
+        ByteBuffer rows =
+            mayMap && size >= MIN_MAPPED_BYTES && canMap(segment.file)
+                ? channel.map(FileChannel.MapMode.READ_ONLY, FIXED, size)
+                : read(channel, FIXED, (int) size);
+        segment.index.restore(rows, header.getLong());
+      }
+    } catch (NoSuchFileException e) {
+      LOG.trace("{} has no index file", segment.file);
+    } catch (IOException e) {
+      warnUnreadable(segment, e);
+    }
+  }
+
+  private static ByteBuffer read(FileChannel channel, long position, int size) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(size);
+    DurableFiles.readFully(channel, bytes, position);
+    return bytes.flip();
+  }
+
+  private static boolean canMap(Path file) {
+    // Windows cannot delete or replace a file that is mapped.
+    return file.getFileSystem().equals(FileSystems.getDefault())
+        && file.getFileSystem().supportedFileAttributeViews().contains("posix")
+        && ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+            .noneMatch(pool -> pool.getName().equals("mapped") && pool.getCount() >= MAX_MAPPINGS);
+  }
+
+  private static void warnUnreadable(Segment segment, Throwable cause) {
+    LOG.warn(
+        "Cannot read index {}; the segment is read instead: {}",
+        SegmentFiles.indexOf(segment.file),
+        cause.toString());
+  }
+
+  private static int crc(ByteBuffer header) {
+    return Crc32cCombiner.of(header, 0, CRC_AT);
   }
 }

@@ -31,7 +31,7 @@ public class Segment implements FileRegion.Source {
   /** The names of its folder and file. */
   public final String place;
 
-  public final SparseIndex index = new SparseIndex();
+  public final SparseIndex index;
 
   /** Position of the next entry. */
   private volatile long end = SegmentHeader.SIZE;
@@ -45,6 +45,7 @@ public class Segment implements FileRegion.Source {
     this.files = files;
     this.file = file;
     this.header = header;
+    this.index = new SparseIndex(header.salt());
     this.place = file.getParent().getFileName() + "/" + file.getFileName();
     this.allocated = allocated;
   }
@@ -64,7 +65,9 @@ public class Segment implements FileRegion.Source {
         DurableFiles.writeFully(channel, header.encode(), 0);
       }
       DurableFiles.rename(next, file);
-      return new Segment(files, file, header, allocated);
+      Segment segment = new Segment(files, file, header, allocated);
+      segment.index.markComplete();
+      return segment;
     } catch (IOException e) {
       DurableFiles.discard(next, e);
       throw e;
@@ -98,7 +101,6 @@ public class Segment implements FileRegion.Source {
     ByteBuffer bytes = entries.duplicate();
     long start = end;
     long after = start + bytes.remaining();
-    long firstSequenceNr = bytes.getLong(bytes.position() + EntryFormat.SEQUENCE_NR);
     files.use(
         file,
         Access.WRITE,
@@ -116,7 +118,6 @@ public class Segment implements FileRegion.Source {
           return null;
         });
     end = after;
-    index.note(firstSequenceNr, start);
     return start;
   }
 
@@ -143,7 +144,7 @@ public class Segment implements FileRegion.Source {
   }
 
   /** Reads from the position until the buffer is full or the file ends. */
-  void read(ByteBuffer into, long position) throws IOException {
+  public void read(ByteBuffer into, long position) throws IOException {
     files.check();
     UnreadableFileException.reading(
         file,
@@ -210,7 +211,7 @@ public class Segment implements FileRegion.Source {
   /**
    * Sets the end of the segment, as found by recovery.
    *
-   * @return whether the index had points after the position, which belong to truncated entries
+   * @return whether the index had rows after the position, which belong to truncated entries
    */
   public boolean endsAt(long position) {
     end = position;

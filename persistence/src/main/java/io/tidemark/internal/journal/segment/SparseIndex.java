@@ -1,70 +1,228 @@
 package io.tidemark.internal.journal.segment;
 
+import io.tidemark.internal.log.LogEventCodec;
+import io.tidemark.internal.log.read.OffsetSearch;
+import io.tidemark.internal.record.RecordSlice;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
+import java.util.List;
+import java.util.function.Predicate;
 
 /**
- * Maps sequence numbers to positions in a segment, with one point per 64 KiB. It grows when entries
- * are written, or read in order for the first time. Reads only use it to find a start position.
+ * Maps sequence numbers and record offsets to positions in a segment, so that a read can begin
+ * close to what it needs. This class is thread-safe.
+ *
+ * <p>Entities and state machines are loaded record by record, so their batches get one {@link
+ * IndexRow} for at most 16 KiB. Everything else is read sequentially, and gets one for 64 KiB. The
+ * rows are on the heap while the segment is written. Later they are read from the {@link IndexFile}
+ * through the page cache, so that the heap does not grow with the log.
+ *
+ * <p>Invariant: a lookup never returns a damaged row. It returns an earlier row or none instead.
  */
 public final class SparseIndex {
-  private static final int SPACING = 64 * 1024;
+  private static final int DENSE_BYTES = 16 << 10;
+  private static final int SPARSE_BYTES = 64 << 10;
 
-  private long[] sequenceNrs = new long[4];
-  private long[] positions = new long[4];
+  private final int salt;
+  private ByteBuffer rows = ByteBuffer.allocate(0);
   private int size;
 
-  /** Adds a point for this entry if it is far enough from the last point. */
-  public synchronized void note(long sequenceNr, long position) {
-    if (size > 0
-        && (sequenceNr <= sequenceNrs[size - 1] || position < positions[size - 1] + SPACING)) {
-      return;
-    }
-    if (size == sequenceNrs.length) {
-      sequenceNrs = Arrays.copyOf(sequenceNrs, size * 2);
-      positions = Arrays.copyOf(positions, size * 2);
-    }
-    sequenceNrs[size] = sequenceNr;
-    positions[size] = position;
-    size++;
+  /** The position after the last indexed entry. */
+  private long end = SegmentHeader.SIZE;
+
+  /** The last row, while more entries may join it. Its length is updated only when it is needed. */
+  private IndexRow openRun;
+
+  private boolean isOpenRunDense;
+  private boolean complete;
+
+  SparseIndex(int salt) {
+    this.salt = salt;
   }
 
   /**
-   * Removes the points at and after the position.
+   * Adds the entries between the buffer's position and its limit, unless the index has them
+   * already.
    *
-   * @return whether any were removed
+   * @param position the position of the first entry in the segment
+   */
+  public synchronized void add(ByteBuffer entries, long position) {
+    for (int at = entries.position();
+        at < entries.limit();
+        at += entries.getInt(at + EntryFormat.LENGTH)) {
+      add(entries, at, position + at - entries.position());
+    }
+  }
+
+  /** Adds the single entry that begins at {@code at} in the buffer. */
+  synchronized void add(ByteBuffer bytes, int at, long position) {
+    if (position < end) {
+      return;
+    }
+    int length = bytes.getInt(at + EntryFormat.LENGTH);
+    int payload = at + EntryFormat.FIXED + EntryFormat.stringsLength(bytes, at);
+    int payloadEnd = payload + bytes.getInt(at + EntryFormat.PAYLOAD_LENGTH);
+    int batches = LogEventCodec.positionOfBatches(bytes, payload, payloadEnd);
+    boolean hasRecords = batches >= 0;
+    boolean dense = hasRecords && RecordSlice.isDivisible(bytes, batches);
+    if (position > end || !fitsOpenRun(length, hasRecords, dense)) {
+      closeRun();
+      long sequenceNr = bytes.getLong(at + EntryFormat.SEQUENCE_NR);
+      boolean cleaned = hasRecords && LogEventCodec.isCleaned(bytes, payload);
+      List<RecordSlice> slices =
+          dense && length > DENSE_BYTES
+              ? RecordSlice.split(
+                  bytes.slice(at, payloadEnd - at).position(batches - at), DENSE_BYTES)
+              : List.of();
+      for (RecordSlice slice : slices) {
+        put(
+            size++,
+            new IndexRow(
+                sequenceNr, position, slice.firstOffset(), cleaned, slice.length(), slice));
+      }
+      if (slices.isEmpty()) {
+        long baseOffset = hasRecords ? bytes.getLong(batches) : -1;
+        openRun = new IndexRow(sequenceNr, position, baseOffset, cleaned, length, null);
+        isOpenRunDense = dense;
+        size++;
+      }
+    }
+    end = position + length;
+  }
+
+  private boolean fitsOpenRun(int length, boolean hasRecords, boolean dense) {
+    // A search by offset skips the rows that begin without records.
+    if (openRun == null || (hasRecords && !openRun.hasRecords())) {
+      return false;
+    }
+    long used = end - openRun.position();
+    return isOpenRunDense ? used + length <= DENSE_BYTES : !dense && used < SPARSE_BYTES;
+  }
+
+  private void storeOpenRun() {
+    if (openRun != null) {
+      put(size - 1, openRun.endingAt(end));
+    }
+  }
+
+  private void closeRun() {
+    storeOpenRun();
+    openRun = null;
+  }
+
+  private void put(int number, IndexRow row) {
+    int needed = (number + 1) * IndexRow.BYTES;
+    if (rows.isReadOnly() || needed > rows.capacity()) {
+      rows = ByteBuffer.allocate(needed + needed / 2).put(0, rows, 0, number * IndexRow.BYTES);
+    }
+    row.put(rows, number, salt);
+  }
+
+  private IndexRow row(int number) {
+    return openRun != null && number == size - 1
+        ? openRun.endingAt(end)
+        : IndexRow.get(rows, number, salt);
+  }
+
+  /**
+   * Removes the entries at and after the position.
+   *
+   * @return whether the index had such entries
    */
   synchronized boolean dropFrom(long position) {
-    int before = size;
-    while (size > 0 && positions[size - 1] >= position) {
-      size--;
+    if (end <= position) {
+      return false;
     }
-    return size < before;
+    closeRun();
+    end = position;
+    for (; size > 0; size--) {
+      IndexRow last = row(size - 1);
+      if (last != null && last.position() < position) {
+        if (last.slice() == null && last.position() + last.length() > position) {
+          put(size - 1, last.endingAt(position));
+        }
+        break;
+      }
+    }
+    return true;
   }
 
-  /** The position of the last point at or before the sequence number, or the given default. */
-  public synchronized long positionBefore(long sequenceNr, long otherwise) {
-    return pointUpTo(sequenceNr, positions, otherwise);
+  /** Returns the position of an entry at or shortly before the sequence number. */
+  public synchronized long positionBefore(long sequenceNr) {
+    IndexRow found = last(row -> true, row -> row.sequenceNr() <= sequenceNr);
+    return found == null ? SegmentHeader.SIZE : found.position();
   }
 
-  /** The sequence number of the same point. */
-  public synchronized long sequenceNrUpTo(long sequenceNr, long otherwise) {
-    return pointUpTo(sequenceNr, sequenceNrs, otherwise);
+  /** Returns the last row from which a read reaches the offset, or null. */
+  public synchronized IndexRow rowFor(OffsetSearch search) {
+    return last(
+        IndexRow::hasRecords,
+        row -> search.canStartAt(row.sequenceNr(), row.firstOffset(), row.cleaned()));
   }
 
-  private long pointUpTo(long sequenceNr, long[] values, long otherwise) {
-    int found = Arrays.binarySearch(sequenceNrs, 0, size, sequenceNr);
-    int point = found >= 0 ? found : -found - 2;
-    return point < 0 ? otherwise : values[point];
+  /** A binary search that steps over damaged and irrelevant rows. */
+  private IndexRow last(Predicate<IndexRow> relevant, Predicate<IndexRow> before) {
+    IndexRow found = null;
+    int low = 0;
+    int high = size;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      int next = middle;
+      IndexRow row = null;
+      while (row == null && next < high) {
+        IndexRow candidate = row(next++);
+        row = candidate != null && relevant.test(candidate) ? candidate : null;
+      }
+      if (row != null && before.test(row)) {
+        found = row;
+        low = next;
+      } else {
+        high = middle;
+      }
+    }
+    return found;
   }
 
-  /** The points as pairs of sequence number and position, big-endian. */
+  /**
+   * Returns the encoded rows, which are valid for as long as the caller holds this object's lock.
+   */
   synchronized ByteBuffer encode() {
-    ByteBuffer bytes = ByteBuffer.allocate(size * 16);
-    for (int i = 0; i < size; i++) {
-      bytes.putLong(sequenceNrs[i]).putLong(positions[i]);
+    storeOpenRun();
+    return rows.slice(0, size * IndexRow.BYTES);
+  }
+
+  /** Replaces the rows with stored ones, unless one of those is damaged. */
+  synchronized void restore(ByteBuffer stored, long storedEnd) {
+    int count = stored.limit() / IndexRow.BYTES;
+    for (int i = 0; i < count; i++) {
+      if (IndexRow.get(stored, i, salt) == null) {
+        return;
+      }
     }
-    return bytes.flip();
+    rows = stored;
+    size = count;
+    end = storedEnd;
+    openRun = null;
+  }
+
+  /**
+   * Frees the rows of a segment that gets no more writes. The next read loads them from the file.
+   */
+  public synchronized void unload() {
+    restore(ByteBuffer.allocate(0), SegmentHeader.SIZE);
+    complete = false;
+  }
+
+  /** Records that the index has all readable entries. The writer then keeps it up to date. */
+  public synchronized void markComplete() {
+    complete = true;
+  }
+
+  synchronized boolean isComplete() {
+    return complete;
+  }
+
+  synchronized long end() {
+    return end;
   }
 
   public synchronized int size() {

@@ -26,7 +26,7 @@ public record CleanerSizes(int map, int marks, int read, int event, int batch) {
         (int) Math.min(map, memory / 3 * 2), (int) Math.min(marks, memory / 6), read, event, batch);
   }
 
-  /** A read of one record costs its whole event, which should be a small share of the log. */
+  /** A fetch of one record reads its whole event, which should be a small share of the log. */
   int eventFor(long logBytes) {
     return (int) Math.min(event, Math.max(LEAST_EVENT, logBytes / EVENTS));
   }

@@ -1,10 +1,7 @@
 package io.tidemark.internal.log.read;
 
 import io.tidemark.internal.log.CompactionState;
-import io.tidemark.internal.log.LogEvent;
-import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.log.index.LogLayout;
 import io.tidemark.internal.record.FileRegion;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
@@ -19,9 +16,10 @@ import java.util.Map;
  * Reads record batches by offset or timestamp from the journal files of a replica's log, for
  * example for a consumer or follower that is too far behind to be served from memory.
  *
- * <p>The log's sparse index gives only a range of journal events, which this class then searches.
- * It remembers where recent reads ended, so that sequential readers need no search. Reads block on
- * the disk, and do not involve the log's actor. This class is thread-safe.
+ * <p>The log's state narrows an offset down to a range of journal events, and the indexes of the
+ * segments find the place within that range. Sequential readers need no search, because this class
+ * remembers where recent reads ended. Reads block on the disk, and do not involve the log's actor.
+ * This class is thread-safe.
  */
 public final class BatchReader {
   /**
@@ -32,14 +30,6 @@ public final class BatchReader {
 
   private final JournalEntrySource source;
   private final String persistenceId;
-
-  /** Skipping this many bytes takes less time than a search for a better start. */
-  private static final long SKIPPED_BYTES = 1 << 20;
-
-  /** The journal knows positions only about this far apart. */
-  private static final long INDEXED_BYTES = 64 << 10;
-
-  private static final int MAX_PROBES = 8;
 
   /** A search by time reads this many bytes in each step. */
   private static final int SEARCH_BYTES = 256 << 10;
@@ -100,7 +90,7 @@ public final class BatchReader {
   private void collect(LogState log, long from, long limit, BatchCollector collector)
       throws IOException {
     for (boolean more = from < limit; more; more = collector.continuesElsewhere()) {
-      long first = firstEventFor(log, collector.wanted(), collector.readsLittle());
+      long first = firstEventFor(log, collector.wanted());
       if (first >= 0) {
         source.read(persistenceId, first, collector);
       }
@@ -111,104 +101,34 @@ public final class BatchReader {
   }
 
   /** The event to start reading from for an offset; −1 when there is none. */
-  long firstEventFor(LogState log, long offset) throws IOException {
-    return firstEventFor(log, offset, false);
-  }
-
-  private long firstEventFor(LogState log, long offset, boolean readsLittle) throws IOException {
-    if (offset < log.cleaning().end()) {
-      return log.cleaning().layout().placeOf(offset).from();
-    }
-    LogLayout.EventRange place = log.layout().placeOf(offset);
-    if (place.from() < 0) {
-      return -1;
+  private long firstEventFor(LogState log, long offset) throws IOException {
+    OffsetSearch search = OffsetSearch.in(log, offset);
+    if (search.from() < 0 || search.until() == search.from() + 1) {
+      return search.from();
     }
     long known = endedBefore(offset, log);
-    if (known >= place.from()) {
-      return known;
-    }
-    // Only in a small span, which bounds the cost of a bad estimate.
-    boolean estimates =
-        readsLittle && place.bytes() > INDEXED_BYTES && place.bytes() <= 2 * SKIPPED_BYTES;
-    return estimates ? interpolate(log, place, offset) : narrow(log, place, offset);
-  }
-
-  /** Finds an event shortly before an offset, by assuming that events have equally many records. */
-  private long interpolate(LogState log, LogLayout.EventRange place, long offset)
-      throws IOException {
-    int span = log.layout().spanOf(offset);
-    Probe low = new Probe(place.from(), log.layout().offsetOf(span, log.endOffset()));
-    Probe high =
-        new Probe(
-            Math.min(place.until(), log.sequenceNr() + 1),
-            log.layout().offsetOf(span + 1, log.endOffset()));
-    for (int i = 0; i < MAX_PROBES && low.offset() < offset && offset < high.offset(); i++) {
-      double share = (double) (offset - low.offset()) / (high.offset() - low.offset());
-      long guess =
-          source.indexedUpTo(
-              persistenceId, low.event() + (long) (share * (high.event() - low.event())));
-      if (guess <= low.event()) {
-        break;
-      }
-      Probe found = firstLiveEvent(log, guess, high.event());
-      if (found != null && found.offset() <= offset) {
-        low = found;
-      } else {
-        high = new Probe(guess, found == null ? high.offset() : found.offset());
-      }
-    }
-    return low.event();
+    return known >= search.from() ? known : source.eventNear(persistenceId, search);
   }
 
   /**
-   * Finds the event to start reading from for an offset. It halves the span until it is small,
-   * because offsets of live batches increase within it.
+   * Reads the batch that covers an offset, for random access such as loading an entity's events. Of
+   * a large batch, it may return only the records around the offset. Blocks on the disk.
+   *
+   * @return null if the log has no such batch
+   * @throws IOException when the disk fails or an entry is damaged
    */
-  private long narrow(LogState log, LogLayout.EventRange span, long offset) throws IOException {
-    long low = span.from();
-    long high = Math.min(span.until(), log.sequenceNr() + 1);
-    for (long bytes = span.bytes(); bytes > SKIPPED_BYTES && high - low > 1; bytes /= 2) {
-      long middle = (low + high) >>> 1;
-      Probe found = firstLiveEvent(log, middle, high);
-      if (found == null || found.offset() > offset) {
-        high = middle;
-      } else {
-        low = found.event();
-      }
+  public RecordBatch batchAt(LogState log, long offset) throws IOException {
+    OffsetSearch search = OffsetSearch.in(log, offset);
+    if (offset < log.localStartOffset() || search.from() < 0) {
+      return null;
     }
-    return low;
-  }
-
-  /** An event, with the offset of its first batch. */
-  private record Probe(long event, long offset) {}
-
-  /** The first event in a part that has batches; null for none. */
-  private Probe firstLiveEvent(LogState log, long from, long until) throws IOException {
-    Probe[] found = {null};
-    source.read(
-        persistenceId,
-        from,
-        new JournalEntrySource.Visitor() {
-          @Override
-          public boolean readsLittle() {
-            return true;
-          }
-
-          @Override
-          public boolean entry(long sequenceNr, ByteBuffer payload) {
-            LogEvent event = LogEventCodec.decode(payload);
-            if (sequenceNr >= until || event instanceof LogEvent.BatchesCleaned) {
-              // No append of a span follows the event of a pass.
-              return false;
-            }
-            List<RecordBatch> batches = liveBatches(log, sequenceNr, event);
-            if (!batches.isEmpty()) {
-              found[0] = new Probe(sequenceNr, batches.get(0).baseOffset());
-            }
-            return batches.isEmpty() && sequenceNr + 1 < until;
-          }
-        });
-    return found[0];
+    RecordBatch indexed = source.readIndexed(persistenceId, search);
+    if (indexed != null) {
+      return indexed;
+    }
+    ByteBuffer read = read(log, offset, offset + 1, 1);
+    RecordBatch found = read.hasRemaining() ? RecordBatch.at(read, read.position()) : null;
+    return found != null && found.baseOffset() <= offset ? found : null;
   }
 
   /**
@@ -289,14 +209,5 @@ public final class BatchReader {
       }
     }
     return null;
-  }
-
-  private static List<RecordBatch> liveBatches(LogState log, long sequenceNr, LogEvent event) {
-    if (!(event instanceof LogEvent.BatchesAppended appended)) {
-      return List.of();
-    }
-    return appended.content().list().stream()
-        .filter(batch -> log.layout().truncations().isLive(batch.baseOffset(), sequenceNr))
-        .toList();
   }
 }

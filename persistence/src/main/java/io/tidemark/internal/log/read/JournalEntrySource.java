@@ -1,6 +1,7 @@
 package io.tidemark.internal.log.read;
 
 import io.tidemark.internal.record.FileRegion;
+import io.tidemark.internal.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -39,8 +40,19 @@ public interface JournalEntrySource {
    */
   void read(String persistenceId, long fromSequenceNr, Visitor visitor) throws IOException;
 
-  /** The last event up to this one that a read reaches without passing others; 0 when unknown. */
-  default long indexedUpTo(String persistenceId, long sequenceNr) throws IOException {
-    return sequenceNr;
+  /** Returns the sequence number of an event at or shortly before the one with the offset. */
+  default long eventNear(String persistenceId, OffsetSearch search) throws IOException {
+    return search.from();
+  }
+
+  /**
+   * Reads the batch with the offset in one disk access. Of a large batch, it may return only the
+   * records around the offset.
+   *
+   * @return null if the index does not lead to an intact batch. The caller must then {@link #read}
+   *     the events
+   */
+  default RecordBatch readIndexed(String persistenceId, OffsetSearch search) throws IOException {
+    return null;
   }
 }

@@ -15,6 +15,7 @@ import io.tidemark.internal.log.actor.PartitionLog;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.log.read.OffsetSearch;
 import io.tidemark.internal.record.RecordBatches;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -103,6 +104,15 @@ class LargeLogTest {
   /** Counts what a read goes through. */
   private static final class Journal implements JournalEntrySource {
     private int visited;
+
+    @Override
+    public long eventNear(String persistenceId, OffsetSearch search) {
+      long event = search.from();
+      while (search.canStartAt(event + 1, event, false)) {
+        event++;
+      }
+      return event;
+    }
 
     @Override
     public void read(String persistenceId, long fromSequenceNr, Visitor visitor) {

@@ -15,9 +15,19 @@ import io.tidemark.internal.stream.StreamWalk;
  * <p>Any replica can respond, because committed records never change. The error is {@code
  * OFFSET_NOT_AVAILABLE} if the replica has not yet committed the starting offset, and {@code
  * OFFSET_OUT_OF_RANGE} if a link points to a record that does not exist.
+ *
+ * @param maxWaitMs if the read has not started after this time because the disk is busy, the
+ *     replica drops it and responds with {@code OFFSET_NOT_AVAILABLE}. Repeating the request
+ *     extends the time
  */
-public record ReadStreamRequest(PartitionId partition, StreamWalk walk)
+public record ReadStreamRequest(PartitionId partition, StreamWalk walk, int maxWaitMs)
     implements ReplicaRequest<ReadStreamResponse> {
+
+  /** For a caller on the replica's own node, which never gives up waiting for the response. */
+  public ReadStreamRequest(PartitionId partition, StreamWalk walk) {
+    this(partition, walk, Integer.MAX_VALUE);
+  }
+
   @Override
   public int leaderEpoch() {
     return -1;

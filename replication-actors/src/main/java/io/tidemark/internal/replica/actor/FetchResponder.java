@@ -90,13 +90,13 @@ public final class FetchResponder {
   /** Searches the disk for the first record with a timestamp. */
   public void answer(ReplicaEffect.FindAndAnswer find) {
     context.pipeToSelf(
-        log.find(find.log(), find.timestamp(), find.limit()),
+        log.find(find),
         (found, failure) ->
             new ReadCompleted(
                 new ReplicaEffect.Answer(
                     find.token(),
                     failure == null
-                        ? find.checked(find.answerWith(found), log.state())
+                        ? find.checked(found, log.state())
                         : searchFailed(find, failure)),
                 false,
                 failure));

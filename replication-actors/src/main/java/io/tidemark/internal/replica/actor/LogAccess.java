@@ -5,6 +5,7 @@ import akka.actor.typed.ChildFailed;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Terminated;
 import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.log.LogEvent;
@@ -15,10 +16,11 @@ import io.tidemark.internal.log.compaction.CleanerProgress;
 import io.tidemark.internal.log.compaction.LogCleaner;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.log.read.JournalEntrySource;
-import io.tidemark.internal.log.read.SingleBatchReader;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.record.FileRegion;
+import io.tidemark.internal.replica.model.DiskRead;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.stream.StreamWalk;
@@ -59,22 +61,25 @@ public final class LogAccess {
       Supplier<String> diskFull,
       LongSupplier freeBytes) {}
 
-  public static final String CLIENT_DISPATCHER = "tidemark.client-dispatcher";
-  private static final String DISK_DISPATCHER = "tidemark.disk-dispatcher";
+  public static final String CLIENT_DISPATCHER = NodeDiskReads.CLIENT_DISPATCHER;
 
   private final Supplier<ActorRef<PartitionLog.Command>> starter;
   private final BatchReader reader;
-  private final SingleBatchReader finder;
   private final LogTailCache cache;
   private final FetchBufferRecycler recycler;
   private final Executor blocking;
-  private final Executor forClients;
+  private final NodeDiskReads reads;
   private final Supplier<String> diskFull;
   private final LongSupplier freeBytes;
   private final ClusterClock clock;
   private ActorRef<PartitionLog.Command> writer;
   private LogEvent writing;
   private LogState state = LogState.EMPTY;
+
+  /**
+   * Identifies the open log to its queued reads. It changes when the log is closed or recovered.
+   */
+  private volatile Object generation = new Object();
 
   /**
    * Starts the log's actor as a watched child.
@@ -87,16 +92,17 @@ public final class LogAccess {
       String persistenceId,
       ActorRef<PartitionLog.Notice> owner) {
     this.reader = new BatchReader(storage.source(), persistenceId);
-    this.finder = new SingleBatchReader(storage.source(), persistenceId);
     this.cache = new LogTailCache(storage.cacheBudget());
     this.recycler = new FetchBufferRecycler(DataChannels.get(context.getSystem())::release);
     this.diskFull = storage.diskFull();
     this.clock = ClusterClock.get(context.getSystem());
     this.freeBytes = storage.freeBytes();
     this.blocking =
-        context.getSystem().dispatchers().lookup(DispatcherSelector.fromConfig(DISK_DISPATCHER));
-    this.forClients =
-        context.getSystem().dispatchers().lookup(DispatcherSelector.fromConfig(CLIENT_DISPATCHER));
+        context
+            .getSystem()
+            .dispatchers()
+            .lookup(DispatcherSelector.fromConfig(NodeDiskReads.DISK_DISPATCHER));
+    this.reads = NodeDiskReads.of(context.getSystem());
     this.starter =
         () -> {
           ActorRef<PartitionLog.Command> child =
@@ -114,6 +120,7 @@ public final class LogAccess {
 
   /** Starts the log's actor again after it has failed. The recovered log may have more records. */
   public void recover() {
+    generation = new Object();
     cache.clear();
     writing = null;
     writer = starter.get();
@@ -191,49 +198,97 @@ public final class LogAccess {
     return offThread(() -> reader.read(log, from, limit, maxBytes));
   }
 
+  /** Batches that were either located in their files or, if there are no regions, read. */
+  private record Fetched(List<FileRegion> regions, ByteBuffer records) {}
+
   /** Reads the answer to a fetch from disk, on another thread than the actor's. */
   CompletionStage<FetchResponse> read(ReplicaEffect.ReadAndAnswer read) {
     // Only the ports for clients ask for regions of files.
-    return offThread(
-        read.zeroCopy() ? forClients : blocking,
-        () -> {
-          List<FileRegion> regions =
-              reader.locate(read.log(), read.from(), read.regionLimit(), read.maxBytes());
-          return regions.isEmpty()
-              ? read.answerUpToGap(
-                  reader.read(read.log(), read.from(), read.limit(), read.maxBytes()))
-              : read.head().withRegions(regions);
-        });
+    return shared(
+            read.zeroCopy() ? reads.clients : reads.fetches, DiskRead.of(read), () -> fetch(read))
+        .thenApply(
+            fetched -> {
+              if (fetched == null) {
+                return read.failed(ErrorCode.OFFSET_NOT_AVAILABLE);
+              }
+              return fetched.regions().isEmpty()
+                  ? read.answerUpToGap(fetched.records().duplicate())
+                  : read.head().withRegions(fetched.regions());
+            });
   }
 
-  /**
-   * Finds the first record with this timestamp or a later one; null when there is none. Runs on
-   * another thread than the actor's.
-   */
-  public CompletionStage<BatchReader.OffsetAndTimestamp> find(
-      LogState log, long timestamp, long limit) {
-    return offThread(forClients, () -> reader.find(log, timestamp, limit));
+  private Fetched fetch(ReplicaEffect.ReadAndAnswer read) throws IOException {
+    List<FileRegion> regions =
+        reader.locate(read.log(), read.from(), read.regionLimit(), read.maxBytes());
+    return new Fetched(
+        regions,
+        regions.isEmpty()
+            ? reader.read(read.log(), read.from(), read.limit(), read.maxBytes())
+            : null);
+  }
+
+  /** The result of a search below an offset; {@code found} is null if no record matches. */
+  private record Searched(BatchReader.OffsetAndTimestamp found, long limit) {}
+
+  /** Searches the disk for a timestamp, on another thread than the actor's. */
+  CompletionStage<ListOffsetsResponse> find(ReplicaEffect.FindAndAnswer find) {
+    return find(find, DiskRead.of(find));
+  }
+
+  private CompletionStage<ListOffsetsResponse> find(
+      ReplicaEffect.FindAndAnswer find, DiskRead read) {
+    return shared(
+            reads.clients,
+            read,
+            () ->
+                new Searched(reader.find(find.log(), find.timestamp(), find.limit()), find.limit()))
+        .thenCompose(
+            searched -> {
+              if (searched == null) {
+                return CompletableFuture.completedFuture(
+                    ListOffsetsResponse.failed(
+                        ErrorCode.OFFSET_NOT_AVAILABLE, find.notFound().currentLeader()));
+              }
+              // The record may have been appended after the shared search began.
+              return searched.found() == null && searched.limit() < find.limit()
+                  ? find(find, read.within(find.limit()))
+                  : CompletableFuture.completedFuture(find.answerWith(searched.found()));
+            });
   }
 
   /** Reads a page of a stream from disk, on another thread than the actor's. */
   CompletionStage<ReadStreamResponse> read(ReplicaEffect.WalkAndAnswer read) {
-    StreamWalk.Batches batches = offset -> finder.find(read.log(), offset, read.committed());
-    return offThread(() -> ReadStreamResponse.of(read.walk().read(batches)));
+    StreamWalk.Batches batches = offset -> reader.batchAt(read.log(), offset);
+    return shared(
+            reads.streams,
+            DiskRead.of(read),
+            () -> ReadStreamResponse.of(read.walk().read(batches)))
+        .thenApply(
+            page ->
+                page == null ? ReadStreamResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE) : page);
   }
 
-  private interface DiskRead<T> {
+  private interface BlockingRead<T> {
     T run() throws IOException;
   }
 
-  private <T> CompletionStage<T> offThread(DiskRead<T> read) {
-    return offThread(blocking, read);
+  /**
+   * Runs the read for a request that may be retried. Completes with null if the read was not
+   * carried out.
+   */
+  private <T> CompletionStage<T> shared(
+      NodeDiskReads.Readers readers, DiskRead read, BlockingRead<T> work) {
+    Object current = generation;
+    return readers.run(
+        read.within(current), () -> current.equals(generation) ? unchecked(work) : null);
   }
 
-  private static <T> CompletionStage<T> offThread(Executor threads, DiskRead<T> read) {
-    return CompletableFuture.supplyAsync(() -> unchecked(read), threads);
+  /** Runs a read whose caller waits for the result before it starts another one. */
+  private <T> CompletionStage<T> offThread(BlockingRead<T> read) {
+    return CompletableFuture.supplyAsync(() -> unchecked(read), blocking);
   }
 
-  private static <T> T unchecked(DiskRead<T> read) {
+  private static <T> T unchecked(BlockingRead<T> read) {
     try {
       return read.run();
     } catch (IOException e) {
@@ -257,8 +312,9 @@ public final class LogAccess {
     return cause.getMessage() == null ? cause.toString() : cause.getMessage();
   }
 
-  /** Returns the cache's memory to the node's budget. */
+  /** Returns the cache's memory to the node's budget, and abandons the queued reads. */
   public void close() {
+    generation = new Object();
     cache.clear();
   }
 }

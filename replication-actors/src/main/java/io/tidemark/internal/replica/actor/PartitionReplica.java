@@ -244,7 +244,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(CheckRetention.class, this::onCheckRetention)
         .onMessage(CheckCompaction.class, this::onCheckCompaction)
         .onMessage(CleanerStepped.class, this::onCleanerStepped)
-        .onMessage(ReplicaBackupReader.Read.class, it -> run(it.input()))
+        .onMessage(ReplicaBackupReader.Read.class, it -> run(backup.ended(it)))
         .onMessage(LocalReplicas.LimitCompaction.class, it -> run(it.limit()))
         .onMessage(ReplicaMessage.Describe.class, this::onDescribe)
         .onMessage(TakeView.class, this::onTakeView)
@@ -449,6 +449,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     }
     core.close();
     archive.close();
+    backup.close();
     log.close();
     if (removed) {
       node.broker().tell(new ReplicaRemoved(partition));
@@ -462,6 +463,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       perform(effect);
     }
     deadline.schedule(core.nextDeadline(now), now);
+    backup.releaseUnless(core.hasRestoreTurn());
     wakeUps.advanced();
     offsets.update(core);
     return this;

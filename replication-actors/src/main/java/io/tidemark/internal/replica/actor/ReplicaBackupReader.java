@@ -6,6 +6,9 @@ import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
 import io.tidemark.internal.catalog.BackupLogReader;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
+import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaEffect;
@@ -27,6 +30,12 @@ public final class ReplicaBackupReader {
   private final PartitionId partition;
   private BackupLogReader source;
 
+  /** Counts what the source has read ahead; null outside of the replica's turn to restore. */
+  private MemoryAccount readAhead;
+
+  /** The read that is using the source on another thread, or null. */
+  private ReplicaEffect.ReadBackup running;
+
   ReplicaBackupReader(BackupCatalogProvider catalogs, PartitionId partition) {
     this.catalogs = catalogs;
     this.partition = partition;
@@ -34,8 +43,15 @@ public final class ReplicaBackupReader {
 
   void read(ReplicaEffect.ReadBackup read, ActorContext<ReplicaMessage> context) {
     if (read.begins() != null) {
+      close();
       source = new BackupLogReader(catalogs, read.begins(), partition);
     }
+    if (readAhead == null) {
+      readAhead =
+          MemoryBudgetExtension.of(context.getSystem()).open(MemoryCategory.ARCHIVE, "restores");
+      source.startReadingAhead(readAhead);
+    }
+    running = read;
     BackupLogReader log = source;
     ActorRef<ReplicaMessage> self = context.getSelf();
     context
@@ -43,5 +59,33 @@ public final class ReplicaBackupReader {
         .dispatchers()
         .lookup(DispatcherSelector.fromConfig(DISPATCHER))
         .execute(() -> self.tell(new Read(ReplicaInput.BackupRead.of(read, log))));
+  }
+
+  /**
+   * Call this after each input. A replica that has finished, or waits for its next turn, must hold
+   * no downloaded data.
+   */
+  void releaseUnless(boolean hasTurn) {
+    if (readAhead != null && !hasTurn && running == null) {
+      close();
+    }
+  }
+
+  /** Notes that the read has ended, and returns its result. */
+  ReplicaInput.BackupRead ended(Read read) {
+    if (running != null && running.requestId() == read.input().requestId()) {
+      running = null;
+    }
+    return read.input();
+  }
+
+  void close() {
+    if (readAhead != null) {
+      if (running == null) {
+        source.stopReadingAhead();
+      }
+      readAhead.close();
+      readAhead = null;
+    }
   }
 }

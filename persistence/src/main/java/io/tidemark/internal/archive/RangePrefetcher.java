@@ -1,0 +1,156 @@
+package io.tidemark.internal.archive;
+
+import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.memory.MemoryAccount;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+
+/**
+ * Reads the large objects of a backup range by range, while the following ranges and trailers are
+ * already being downloaded. With one request at a time, the latency of a distant store would set
+ * the speed of a restore. {@link ObjectPrefetcher} does the same for small objects.
+ *
+ * <p>Invariant: the ranges that are read ahead are charged to a memory account, and none is
+ * requested unless the account has room. This class is not thread-safe.
+ */
+public final class RangePrefetcher {
+  private static final int RANGES_AHEAD = 4;
+  private static final int TRAILERS_AHEAD = 2;
+
+  private record RangeId(ObjectName object, int index, int bytes) {}
+
+  private final Executor executor;
+  private final Map<ObjectName, CompletableFuture<ArchivedObject>> trailers = new HashMap<>();
+  private final Map<RangeId, CompletableFuture<ByteBuffer>> ranges = new HashMap<>();
+  private ArchivedObject current;
+
+  /** Null while reading ahead is not allowed. */
+  private MemoryAccount memory;
+
+  public RangePrefetcher(ObjectPrefetcher.Threads threads) {
+    this.executor = threads.executor();
+  }
+
+  /** Allows reading ahead, at the expense of this account. */
+  public void start(MemoryAccount account) {
+    memory = account;
+  }
+
+  /** Frees what was read ahead, and reads only on demand from now on. */
+  public void stop() {
+    discardAllBut(List.of(), List.of());
+    memory = null;
+  }
+
+  /** Returns the verified batches of the range that contains the offset. Blocks. */
+  public ByteBuffer read(PartitionFolder folder, CoveringObjects cover, long offset) {
+    ObjectName name = cover.objectAt(offset);
+    try {
+      if (current == null || !current.name().equals(name)) {
+        CompletableFuture<ArchivedObject> trailer = trailers.remove(name);
+        current = trailer == null ? ArchivedObject.open(folder, name) : trailer.join();
+      }
+      int index = current.rangeOf(offset);
+      CompletableFuture<ByteBuffer> range = ranges.remove(idOf(current, index));
+      if (memory != null) {
+        readAhead(folder, cover, offset);
+      }
+      return range == null ? current.read(index) : range.join();
+    } catch (RuntimeException e) {
+      // The other requests have probably failed too, and must not fail the retry.
+      discardAllBut(List.of(), List.of());
+      throw e instanceof CompletionException && e.getCause() instanceof RuntimeException cause
+          ? cause
+          : e;
+    }
+  }
+
+  private void readAhead(PartitionFolder folder, CoveringObjects cover, long offset) {
+    List<ObjectName> following =
+        cover.objects().subList(cover.indexOf(offset) + 1, cover.objects().size()).stream()
+            .filter(name -> name.bytes() > ArchivedObject.RANGE_BYTES)
+            .limit(TRAILERS_AHEAD)
+            .toList();
+    Map<RangeId, ArchivedObject> wanted = new LinkedHashMap<>();
+    addRanges(wanted, current, current.rangeOf(offset) + 1, cover);
+    ArchivedObject previous = current;
+    for (ObjectName name : following) {
+      ArchivedObject next = resultOf(trailers.get(name));
+      if (next == null) {
+        break;
+      }
+      addRanges(wanted, next, next.rangeOf(previous.name().end()), cover);
+      previous = next;
+    }
+    discardAllBut(following, wanted.keySet());
+    for (ObjectName name : following) {
+      if (!trailers.containsKey(name) && reserve(current.trailer().heapBytes())) {
+        trailers.put(
+            name, CompletableFuture.supplyAsync(() -> ArchivedObject.open(folder, name), executor));
+      }
+    }
+    wanted.forEach(
+        (id, object) -> {
+          if (!ranges.containsKey(id) && reserve(id.bytes())) {
+            ranges.put(id, CompletableFuture.supplyAsync(() -> object.read(id.index()), executor));
+          }
+        });
+  }
+
+  private static void addRanges(
+      Map<RangeId, ArchivedObject> wanted,
+      ArchivedObject object,
+      int first,
+      CoveringObjects cover) {
+    int last = object.rangeOf(Math.min(cover.end(), object.name().end()) - 1);
+    for (int index = first; index <= last && wanted.size() < RANGES_AHEAD; index++) {
+      wanted.put(idOf(object, index), object);
+    }
+  }
+
+  private static RangeId idOf(ArchivedObject object, int index) {
+    return new RangeId(object.name(), index, object.trailer().ranges().get(index).bytes());
+  }
+
+  private static ArchivedObject resultOf(CompletableFuture<ArchivedObject> trailer) {
+    return trailer == null || !trailer.isDone() || trailer.isCompletedExceptionally()
+        ? null
+        : trailer.join();
+  }
+
+  private boolean reserve(long bytes) {
+    boolean hasRoom = memory.hasRoom(bytes);
+    memory.add(hasRoom ? bytes : 0);
+    return hasRoom;
+  }
+
+  private void discardAllBut(Collection<ObjectName> keptTrailers, Collection<RangeId> keptRanges) {
+    cancelAllBut(trailers, keptTrailers);
+    cancelAllBut(ranges, keptRanges);
+    if (memory != null && current != null) {
+      // The current trailer serves as an estimate for the following ones.
+      memory.set(
+          ranges.keySet().stream().mapToLong(RangeId::bytes).sum()
+              + (long) trailers.size() * current.trailer().heapBytes());
+    }
+  }
+
+  /** A cancelled request that still waits for a thread is never sent. */
+  private static <K, V> void cancelAllBut(
+      Map<K, CompletableFuture<V>> requests, Collection<K> kept) {
+    for (K key : List.copyOf(requests.keySet())) {
+      if (!kept.contains(key)) {
+        requests.remove(key).cancel(false);
+      }
+    }
+  }
+}

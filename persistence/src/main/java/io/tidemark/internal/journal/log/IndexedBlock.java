@@ -1,0 +1,72 @@
+package io.tidemark.internal.journal.log;
+
+import io.tidemark.internal.journal.segment.EntryCursor;
+import io.tidemark.internal.journal.segment.IndexFile;
+import io.tidemark.internal.journal.segment.IndexRow;
+import io.tidemark.internal.journal.segment.Segment;
+import io.tidemark.internal.log.LogEventCodec;
+import io.tidemark.internal.log.read.OffsetSearch;
+import io.tidemark.internal.record.RecordBatch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/**
+ * The part of a segment that contains a record offset, according to the segment's index. Reading
+ * only this block is what makes loading one event of an entity cheap.
+ *
+ * <p>Invariant: a batch is returned only if the block's checksums are right, and the log's state
+ * confirms that the batch was neither truncated nor replaced. A wrong index therefore costs only
+ * time.
+ */
+record IndexedBlock(Segment segment, IndexRow row) {
+
+  /** Returns null if no index has a row at or before the offset. */
+  static IndexedBlock find(LogView log, OffsetSearch search) {
+    IndexedBlock found = null;
+    for (var entry = log.segments().floorEntry(search.from());
+        entry != null && entry.getKey() < search.until();
+        entry = log.segments().higherEntry(entry.getKey())) {
+      IndexRow row =
+          IndexFile.lookUp(entry.getValue(), log.failures(), index -> index.rowFor(search));
+      if (row == null) {
+        break;
+      }
+      found = new IndexedBlock(entry.getValue(), row);
+    }
+    return found;
+  }
+
+  /** Returns null if the block is unreadable, or does not have the batch. */
+  RecordBatch read(OffsetSearch search) {
+    ByteBuffer buffer = ByteBuffer.allocate(row.length());
+    try {
+      return row.slice() == null ? readEntries(search, buffer) : readSlice(search, buffer);
+    } catch (IOException e) {
+      // Compaction or a repair may have replaced the file. If not, the caller's ordinary read
+      // reports the error.
+      return null;
+    }
+  }
+
+  private RecordBatch readSlice(OffsetSearch search, ByteBuffer buffer) throws IOException {
+    segment.read(buffer, row.position() + row.slice().position());
+    RecordBatch batch = row.slice().batchAt(buffer.flip(), search.offset());
+    return batch != null && search.matches(row.sequenceNr(), batch, row.cleaned()) ? batch : null;
+  }
+
+  private RecordBatch readEntries(OffsetSearch search, ByteBuffer buffer) throws IOException {
+    var cursor = new EntryCursor(segment, row.position(), row.position() + row.length(), buffer);
+    while (cursor.advance()) {
+      ByteBuffer event = cursor.payload();
+      int at = LogEventCodec.positionOfBatches(event, 0, event.limit());
+      while (at >= 0 && at < event.limit()) {
+        RecordBatch batch = RecordBatch.at(event, at);
+        if (search.matches(cursor.sequenceNr(), batch, LogEventCodec.isCleaned(event, 0))) {
+          return batch;
+        }
+        at += batch.sizeInBytes();
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,76 @@
+package io.tidemark.internal.journal.segment;
+
+import io.tidemark.internal.record.RecordSlice;
+import io.tidemark.internal.record.encoding.Crc32cCombiner;
+import java.nio.ByteBuffer;
+
+/**
+ * One row of a segment's {@link SparseIndex}. It describes either a run of whole entries, or one
+ * {@link RecordSlice} of a large entry.
+ *
+ * @param sequenceNr the sequence number of the first entry
+ * @param position the position of that entry in the segment
+ * @param firstOffset the offset at which the row's records begin; negative if it has no records
+ * @param cleaned whether compaction wrote the first entry
+ * @param length the size of the run or the slice in bytes
+ * @param slice null for a run. The position of a slice is relative to its entry
+ */
+public record IndexRow(
+    long sequenceNr,
+    long position,
+    long firstOffset,
+    boolean cleaned,
+    int length,
+    RecordSlice slice) {
+  static final int BYTES = 56;
+  private static final int CRC_AT = BYTES - Integer.BYTES;
+  private static final RecordSlice NO_SLICE =
+      new RecordSlice(0, 0, 0, 0, RecordSlice.ContinuedBatch.NONE);
+
+  boolean hasRecords() {
+    return firstOffset >= 0;
+  }
+
+  /** Returns this run with another end. */
+  IndexRow endingAt(long end) {
+    return new IndexRow(sequenceNr, position, firstOffset, cleaned, (int) (end - position), null);
+  }
+
+  /** The checksum includes the segment's salt, so that a row of another segment is never valid. */
+  void put(ByteBuffer rows, int number, int salt) {
+    ByteBuffer out = rows.slice(number * BYTES, BYTES);
+    RecordSlice part = slice == null ? NO_SLICE : slice;
+    RecordSlice.ContinuedBatch batch = part.continued();
+    out.putLong(sequenceNr).putLong(position).putLong(firstOffset);
+    out.putInt(cleaned ? -length : length).putInt(part.position()).putInt(part.crc());
+    out.putInt(batch.remainingBytes());
+    out.putInt(batch.remainingBytes() == 0 ? 0 : (int) (firstOffset - batch.baseOffset()));
+    out.putLong(batch.baseTimestamp());
+    out.putInt(checksum(out, number, salt));
+  }
+
+  /** Returns null if the row is damaged. */
+  static IndexRow get(ByteBuffer rows, int number, int salt) {
+    // A copy, because a disk error while the JVM computes the checksum of mapped memory is fatal.
+    ByteBuffer in = ByteBuffer.allocate(BYTES).put(0, rows, number * BYTES, BYTES);
+    if (in.getInt(CRC_AT) != checksum(in, number, salt)) {
+      return null;
+    }
+    long sequenceNr = in.getLong();
+    long position = in.getLong();
+    long offset = in.getLong();
+    int signedLength = in.getInt();
+    int length = Math.abs(signedLength);
+    int slicePosition = in.getInt();
+    int crc = in.getInt();
+    int remainingBytes = in.getInt();
+    var batch = new RecordSlice.ContinuedBatch(offset - in.getInt(), in.getLong(), remainingBytes);
+    RecordSlice slice =
+        slicePosition == 0 ? null : new RecordSlice(offset, slicePosition, length, crc, batch);
+    return new IndexRow(sequenceNr, position, offset, signedLength < 0, length, slice);
+  }
+
+  private static int checksum(ByteBuffer row, int number, int salt) {
+    return Crc32cCombiner.of(row, 0, CRC_AT) ^ salt ^ number;
+  }
+}

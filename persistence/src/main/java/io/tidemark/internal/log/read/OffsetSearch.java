@@ -1,0 +1,56 @@
+package io.tidemark.internal.log.read;
+
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.index.LogLayout;
+import io.tidemark.internal.log.index.TruncationHistory;
+import io.tidemark.internal.record.RecordBatch;
+
+/**
+ * Decides which of a journal's events hold the current record at an offset.
+ *
+ * <p>The journal is append-only, so an offset can occur in it several times: in truncated batches,
+ * in the batch that replaced them, and in the copies that compaction wrote. The index of a segment
+ * lists them all. Only the log's state knows which one counts, and this class brings that knowledge
+ * to a search in the index.
+ *
+ * @param from the sequence number of the first event that can contain the offset; −1 if none can
+ * @param until the sequence number after the last such event
+ */
+public record OffsetSearch(long offset, long from, long until, TruncationHistory truncations) {
+
+  public static OffsetSearch in(LogState log, long offset) {
+    if (offset < log.cleaning().end()) {
+      long event = log.cleaning().eventAt(offset);
+      return new OffsetSearch(offset, event, event + 1, TruncationHistory.NONE);
+    }
+    LogLayout.EventRange span = log.layout().placeOf(offset);
+    return new OffsetSearch(
+        offset,
+        span.from(),
+        Math.min(span.until(), log.sequenceNr() + 1),
+        log.layout().truncations());
+  }
+
+  /**
+   * Returns whether a read that begins with these records will reach the offset. In the order of
+   * the journal, the result changes from true to false once, which allows a binary search.
+   *
+   * @param sequenceNr the event that contains the records
+   * @param cleaned whether compaction wrote that event
+   */
+  public boolean canStartAt(long sequenceNr, long firstOffset, boolean cleaned) {
+    // Compaction writes its copies of older records after the appends of a span.
+    return sequenceNr < from
+        || (sequenceNr < until
+            && firstOffset <= offset
+            && (!cleaned || sequenceNr == from)
+            && truncations.isLive(firstOffset, sequenceNr));
+  }
+
+  /** Returns whether this batch of an event is the one that the log has at the offset. */
+  public boolean matches(long sequenceNr, RecordBatch batch, boolean cleaned) {
+    return sequenceNr >= from
+        && offset < batch.nextOffset()
+        && canStartAt(sequenceNr, batch.baseOffset(), cleaned);
+  }
+}

@@ -1,0 +1,189 @@
+package io.tidemark.internal.record;
+
+import io.tidemark.internal.record.encoding.Crc32cCombiner;
+import io.tidemark.internal.record.encoding.Varint;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Describes a piece of consecutive record batches that can be read and verified on its own.
+ *
+ * <p>A batch of the replicated journal can hold the events of hundreds of entities, and its
+ * checksum covers all of them. So that one event can be loaded without reading the whole batch, the
+ * index of a segment divides the batches into slices, which are cut between two records. A slice
+ * has its own checksum, and repeats the header fields that are needed to decode its records.
+ *
+ * @param firstOffset the lowest offset that the slice covers
+ * @param position the position of its first byte in the buffer that was split
+ * @param crc the CRC-32C of its bytes
+ * @param continued the batch that began in an earlier slice, or {@link ContinuedBatch#NONE}
+ */
+public record RecordSlice(
+    long firstOffset, int position, int length, int crc, ContinuedBatch continued) {
+
+  /**
+   * The batch within which a slice begins.
+   *
+   * @param remainingBytes the distance from the start of the slice to the end of the batch
+   */
+  public record ContinuedBatch(long baseOffset, long baseTimestamp, int remainingBytes) {
+    public static final ContinuedBatch NONE = new ContinuedBatch(0, 0, 0);
+  }
+
+  /**
+   * Returns whether the batch at the position looks like those that state machines and the
+   * replicated journal write: uncompressed, and without flags or a producer ID. Only such batches
+   * are cut.
+   */
+  public static boolean isDivisible(ByteBuffer bytes, int position) {
+    return bytes.getShort(position + BatchLayout.ATTRIBUTES) == 0
+        && bytes.getLong(position + BatchLayout.PRODUCER_ID) == BatchLayout.NO_PRODUCER_ID;
+  }
+
+  /**
+   * Divides the batches between the buffer's position and its limit. A slice exceeds {@code
+   * maxBytes} only if it consists of a single record or indivisible batch.
+   *
+   * @return an empty list if the bytes are not record batches
+   */
+  public static List<RecordSlice> split(ByteBuffer batches, int maxBytes) {
+    try {
+      return new Splitter(batches.duplicate(), maxBytes).split();
+    } catch (IndexOutOfBoundsException | BufferUnderflowException | IllegalArgumentException e) {
+      return List.of();
+    }
+  }
+
+  /**
+   * Returns the batch that covers an offset, without the records that lie in other slices. Of a
+   * batch that was cut, only the base offset and the records are those of the original.
+   *
+   * @param bytes the bytes of this slice, from position 0
+   * @return null if the checksum is wrong, or the slice does not cover the offset
+   */
+  public RecordBatch batchAt(ByteBuffer bytes, long offset) {
+    if (offset < firstOffset
+        || bytes.limit() != length
+        || Crc32cCombiner.of(bytes, 0, length) != crc) {
+      return null;
+    }
+    int at = Math.min(length, continued.remainingBytes());
+    RecordBatch batch =
+        at == 0
+            ? null
+            : assemble(bytes.slice(0, at), continued.baseOffset(), continued.baseTimestamp());
+    while (at < length && bytes.getLong(at + BatchLayout.BASE_OFFSET) <= offset) {
+      int end = endOfBatch(bytes, at);
+      int records = at + BatchLayout.RECORDS;
+      batch =
+          end <= length
+              ? RecordBatch.at(bytes, at)
+              : assemble(
+                  bytes.slice(records, length - records),
+                  bytes.getLong(at + BatchLayout.BASE_OFFSET),
+                  bytes.getLong(at + BatchLayout.BASE_TIMESTAMP));
+      at = end;
+    }
+    return batch != null && offset < batch.nextOffset() ? batch : null;
+  }
+
+  private static RecordBatch assemble(ByteBuffer records, long baseOffset, long baseTimestamp) {
+    int count = 0;
+    int last = 0;
+    for (int at = 0; at < records.limit(); at = endOfRecord(records, at)) {
+      last = at;
+      count++;
+    }
+    ByteBuffer batch = ByteBuffer.allocate(BatchLayout.RECORDS + records.limit());
+    batch.put(BatchLayout.RECORDS, records, 0, records.limit());
+    new BatchHeaderWriter(batch)
+        .range(baseOffset, offsetDelta(records, last), -1)
+        .records(count, baseTimestamp, baseTimestamp)
+        .producer(
+            BatchLayout.NO_PRODUCER_ID, BatchLayout.NO_PRODUCER_EPOCH, BatchLayout.NO_SEQUENCE)
+        .seal(0);
+    return RecordBatch.at(batch, 0);
+  }
+
+  private static int endOfBatch(ByteBuffer bytes, int at) {
+    return at + BatchLayout.LENGTH_PREFIX + bytes.getInt(at + BatchLayout.LENGTH);
+  }
+
+  private static int endOfRecord(ByteBuffer bytes, int at) {
+    int length = (int) Varint.get(bytes.position(at));
+    return bytes.position() + length;
+  }
+
+  private static int offsetDelta(ByteBuffer bytes, int record) {
+    // The record's length, attributes and timestamp come first.
+    Varint.get(bytes.position(record));
+    bytes.get();
+    Varint.get(bytes);
+    return (int) Varint.get(bytes);
+  }
+
+  /** Runs on the write path, so it only jumps from one length field to the next. */
+  private static final class Splitter {
+    private final ByteBuffer bytes;
+    private final int maxBytes;
+    private final List<RecordSlice> slices = new ArrayList<>();
+    private int start;
+    private long firstOffset;
+    private ContinuedBatch continued = ContinuedBatch.NONE;
+
+    Splitter(ByteBuffer bytes, int maxBytes) {
+      this.bytes = bytes;
+      this.maxBytes = maxBytes;
+      this.start = bytes.position();
+      this.firstOffset = bytes.getLong(start + BatchLayout.BASE_OFFSET);
+    }
+
+    List<RecordSlice> split() {
+      for (int batch = start; batch < bytes.limit(); batch = endOfBatch(bytes, batch)) {
+        int end = endOfBatch(bytes, batch);
+        requireBetween(batch + BatchLayout.RECORDS, end, bytes.limit());
+        if (end - start > maxBytes) {
+          cutBatch(batch, end);
+        }
+      }
+      endSliceAt(bytes.limit());
+      return slices;
+    }
+
+    private void cutBatch(int batch, int end) {
+      long baseOffset = bytes.getLong(batch + BatchLayout.BASE_OFFSET);
+      int records = batch + BatchLayout.RECORDS;
+      boolean divisible = records < end && isDivisible(bytes, batch);
+      for (int at = batch; at < end; ) {
+        // The header stays together with the first record.
+        int next = divisible ? endOfRecord(bytes, Math.max(at, records)) : end;
+        requireBetween(at + 1, next, end);
+        if (next - start > maxBytes && at > start) {
+          endSliceAt(at);
+          firstOffset = at == batch ? baseOffset : baseOffset + offsetDelta(bytes, at);
+          continued =
+              at == batch
+                  ? ContinuedBatch.NONE
+                  : new ContinuedBatch(
+                      baseOffset, bytes.getLong(batch + BatchLayout.BASE_TIMESTAMP), end - at);
+        }
+        at = next;
+      }
+    }
+
+    private void endSliceAt(int end) {
+      slices.add(
+          new RecordSlice(
+              firstOffset, start, end - start, Crc32cCombiner.of(bytes, start, end), continued));
+      start = end;
+    }
+
+    private static void requireBetween(int lowest, int position, int highest) {
+      if (position < lowest || position > highest) {
+        throw new IllegalArgumentException("a length field points outside of its batch");
+      }
+    }
+  }
+}

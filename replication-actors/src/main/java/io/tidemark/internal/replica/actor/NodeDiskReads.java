@@ -1,0 +1,116 @@
+package io.tidemark.internal.replica.actor;
+
+import akka.actor.AbstractExtensionId;
+import akka.actor.ClassicActorSystemProvider;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import io.tidemark.internal.replica.model.DiskRead;
+import io.tidemark.internal.replica.model.DiskReadQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/**
+ * Runs the disk reads that requests cause on all replicas of a node, as {@link DiskReadQueue}
+ * decides.
+ *
+ * <p>There are three queues, so that one kind of reader cannot starve the others. In particular,
+ * the recoveries after a failover get only half of the disk dispatcher's threads, because a
+ * follower whose fetches waited behind them would drop out of the in-sync replicas. This class is
+ * thread-safe.
+ */
+final class NodeDiskReads implements Extension {
+  static final String DISK_DISPATCHER = "tidemark.disk-dispatcher";
+  static final String CLIENT_DISPATCHER = "tidemark.client-dispatcher";
+
+  private static final class Id extends AbstractExtensionId<NodeDiskReads> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public NodeDiskReads createExtension(ExtendedActorSystem system) {
+      return new NodeDiskReads(system);
+    }
+  }
+
+  final Readers streams;
+  final Readers fetches;
+  final Readers clients;
+
+  private NodeDiskReads(ExtendedActorSystem system) {
+    this.streams = readers(system, DISK_DISPATCHER, 2);
+    this.fetches = readers(system, DISK_DISPATCHER, 1);
+    this.clients = readers(system, CLIENT_DISPATCHER, 1);
+  }
+
+  static NodeDiskReads of(ClassicActorSystemProvider system) {
+    return Id.INSTANCE.get(system);
+  }
+
+  private static Readers readers(ExtendedActorSystem system, String dispatcher, int divisor) {
+    var config = system.settings().config();
+    String path = dispatcher + ".thread-pool-executor.fixed-pool-size";
+    // An application may have configured a dispatcher that has no fixed size.
+    int threads =
+        config.hasPath(path) && !config.getString(path).equals("off") ? config.getInt(path) : 16;
+    return new Readers(system.dispatchers().lookup(dispatcher), Math.max(1, threads / divisor));
+  }
+
+  /** One queue, and the threads that serve it. */
+  static final class Readers {
+    private record Request(Supplier<?> work, CompletableFuture<Object> result) {}
+
+    private final Executor threads;
+    private final DiskReadQueue<Request> queue;
+
+    Readers(Executor threads, int maxRunning) {
+      this.threads = threads;
+      this.queue = new DiskReadQueue<>(maxRunning);
+    }
+
+    /**
+     * Completes with a result that other requests may share, or with null if the read was rejected
+     * or dropped.
+     */
+    @SuppressWarnings("unchecked") // Reads with equal keys have the same type of result.
+    <T> CompletionStage<T> run(DiskRead read, Supplier<T> work) {
+      Request request = new Request(work, new CompletableFuture<>());
+      DiskReadQueue.Admission<Request> admission;
+      synchronized (queue) {
+        admission = queue.add(read, request, System.nanoTime());
+      }
+      if (!admission.accepted()) {
+        request.result().complete(null);
+      }
+      start(admission.started());
+      return (CompletionStage<T>) request.result();
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The requests get the failure.
+    private void start(DiskReadQueue.Job<Request> job) {
+      if (job != null) {
+        // The callback is added first, or a series of fast reads would recurse on the caller's
+        // thread.
+        CompletableFuture<Object> read = new CompletableFuture<>();
+        read.whenComplete((result, failure) -> finish(job, result, failure));
+        read.completeAsync(job.first().work(), threads);
+      }
+    }
+
+    private void finish(DiskReadQueue.Job<Request> job, Object result, Throwable failure) {
+      DiskReadQueue.Completion<Request> completion;
+      synchronized (queue) {
+        completion = queue.finish(job, System.nanoTime());
+      }
+      for (Request request : completion.served()) {
+        if (failure == null) {
+          request.result().complete(result);
+        } else {
+          request.result().completeExceptionally(failure);
+        }
+      }
+      completion.dropped().forEach(request -> request.result().complete(null));
+      start(completion.started());
+    }
+  }
+}

@@ -1,0 +1,45 @@
+package io.tidemark.internal.replica.model;
+
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.replication.ReplicaEffect;
+import java.util.List;
+
+/**
+ * Describes the disk read that a request needs, so that {@link DiskReadQueue} can tell which
+ * requests can share one.
+ *
+ * <p>The log may have grown by the time a request is retried, so the end of the log is not part of
+ * the key. A truncation or a compaction pass changes existing records, and therefore also the key.
+ *
+ * @param key equal for reads that differ only in their limit
+ * @param limit the read may return only records below this offset
+ * @param maxWaitMs the time after which the sender has either repeated its request or given up
+ */
+public record DiskRead(List<Object> key, long limit, int maxWaitMs) {
+
+  /** Fetches and searches do not state their timeout, so this is the default of Kafka's clients. */
+  private static final int DEFAULT_WAIT_MS = 30_000;
+
+  public static DiskRead of(ReplicaEffect.ReadAndAnswer fetch) {
+    var what = List.of(fetch.from(), fetch.maxBytes(), fetch.zeroCopy(), fetch.readsCommitted());
+    return new DiskRead(keyOf(fetch.log(), what), fetch.limit(), DEFAULT_WAIT_MS);
+  }
+
+  public static DiskRead of(ReplicaEffect.FindAndAnswer search) {
+    var what = List.of(search.timestamp(), search.log().localStartOffset());
+    return new DiskRead(keyOf(search.log(), what), search.limit(), DEFAULT_WAIT_MS);
+  }
+
+  public static DiskRead of(ReplicaEffect.WalkAndAnswer read) {
+    return new DiskRead(keyOf(read.log(), read.walk()), read.walk().offset() + 1, read.maxWaitMs());
+  }
+
+  private static List<Object> keyOf(LogState log, Object what) {
+    return List.of(log.cleaning().pass(), log.layout().truncations(), what);
+  }
+
+  /** Returns a read that is shared only with reads in an equal scope, such as the same log. */
+  public DiskRead within(Object scope) {
+    return new DiskRead(List.of(scope, key), limit, maxWaitMs);
+  }
+}

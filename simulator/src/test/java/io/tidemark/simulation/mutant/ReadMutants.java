@@ -1,0 +1,26 @@
+package io.tidemark.simulation.mutant;
+
+import io.tidemark.internal.log.read.OffsetSearch;
+import io.tidemark.internal.replica.model.DiskRead;
+import io.tidemark.simulation.MutationPoints;
+
+/** Mistakes in reading a log from the disk. */
+final class ReadMutants {
+  private ReadMutants() {}
+
+  static final class RetryReadsAgain extends MutationPoints {
+    private long requests;
+
+    @Override
+    public DiskRead queued(DiskRead read) {
+      return read.within(requests++);
+    }
+  }
+
+  static final class IndexIgnoresCompaction extends MutationPoints {
+    @Override
+    public boolean canStartAt(OffsetSearch search, long sequenceNr, long offset, boolean cleaned) {
+      return search.canStartAt(sequenceNr, offset, false);
+    }
+  }
+}
