@@ -142,7 +142,11 @@ public final class LocalStorage implements Extension {
         new StorageScrubber(logs, snapshots, (id, damage) -> damageListener.damaged(id, damage));
     this.buffers = new WriteBufferPool(settings.writeBufferBytes());
     repeat(background, settings.flushInterval(), unflushedLogs::forceAll);
-    fatalFailures.start("tidemark-scrub", () -> scrubber.run(settings.scrubInterval(), failures));
+    fatalFailures.start(
+        "tidemark-scrub",
+        () ->
+            scrubber.run(
+                settings.scrubInterval(), settings.directory().resolve("scrub"), failures));
     StorageDirectoryMonitor monitor = new StorageDirectoryMonitor(directory, logs, space);
     repeat(background, Duration.ofSeconds(1), monitor::checkDirectory);
     repeat(threads.watching(), DISK_SPACE_INTERVAL, monitor::checkDiskSpace);

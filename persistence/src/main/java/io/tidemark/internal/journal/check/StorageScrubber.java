@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
@@ -37,6 +38,15 @@ public final class StorageScrubber {
   /** Bytes between two pauses. */
   private static final long BYTES_BETWEEN_PAUSES = 1 << 20;
 
+  /**
+   * A scrub that is behind its plan after a restart spreads the rest over this share of the
+   * interval.
+   */
+  private static final double CATCH_UP_SHARE = 0.05;
+
+  /** Limits the writes of the position, because a node may have millions of small logs. */
+  private static final int SAVES_PER_ROUND = 1_000;
+
   private static final String WORK = "The scrub of the disk";
 
   private final SegmentLogRegistry logs;
@@ -46,6 +56,7 @@ public final class StorageScrubber {
   private final CountDownLatch stopped = new CountDownLatch(1);
   private double nanosForByte;
   private long bytesSincePause;
+  private long bytesSinceSave;
   private Consumer<Exception> onFailure = failure -> {};
 
   /** Whether a check has failed during the current pass over the files. */
@@ -76,8 +87,10 @@ public final class StorageScrubber {
   /**
    * Repeats the scrub until it is stopped. The first one starts with a delay, because a starting
    * node has other data to read.
+   *
+   * @param positionFile stores the position from which the scrub continues after a restart
    */
-  public void run(Duration interval, BackgroundFailures failures) {
+  public void run(Duration interval, Path positionFile, BackgroundFailures failures) {
     onFailure =
         failure -> {
           hasFailed = true;
@@ -87,8 +100,9 @@ public final class StorageScrubber {
     while (stopped.getCount() > 0) {
       long began = System.nanoTime();
       hasFailed = false;
+      Duration untilNext = interval;
       try {
-        round(interval);
+        untilNext = round(interval, positionFile, System.currentTimeMillis());
       } catch (IOException | RuntimeException e) {
         LOG.warn("Scrub failed; it starts again later: {}", e.toString());
         onFailure.accept(e);
@@ -96,7 +110,7 @@ public final class StorageScrubber {
       if (!hasFailed) {
         failures.clear(WORK);
       }
-      await(interval.toNanos() - (System.nanoTime() - began));
+      await(Math.max(interval.toNanos() / 100, untilNext.toNanos() - (System.nanoTime() - began)));
     }
   }
 
@@ -108,19 +122,56 @@ public final class StorageScrubber {
     }
   }
 
-  /** Reads everything once within the given time. */
-  void round(Duration within) throws IOException {
+  /**
+   * Finishes the stored scrub, or reads everything once more if that scrub is finished and old
+   * enough.
+   *
+   * @return the time from {@code nowMs} until the next scrub
+   */
+  Duration round(Duration interval, Path positionFile, long nowMs) throws IOException {
+    ScrubPosition position = ScrubPosition.read(positionFile, nowMs);
+    List<String> remaining = logsAfter(position.lastLog());
+    if (remaining.isEmpty() && nowMs - position.beganAtMs() >= interval.toMillis()) {
+      position = new ScrubPosition(nowMs, "");
+      remaining = logsAfter("");
+    }
+    save(position, positionFile);
     long bytes = 1;
-    for (String id : logs.persistenceIds()) {
+    for (String id : remaining) {
       bytes += bytesIn(logs.folder(id));
     }
-    nanosForByte = INTERVAL_SHARE * within.toNanos() / bytes;
+    Duration elapsed = Duration.ofMillis(nowMs - position.beganAtMs());
+    double share = INTERVAL_SHARE - (double) elapsed.toMillis() / interval.toMillis();
+    nanosForByte = Math.max(CATCH_UP_SHARE, share) * interval.toNanos() / bytes;
     try {
-      for (String id : logs.persistenceIds()) {
+      for (String id : remaining) {
         check(id);
+        position = new ScrubPosition(position.beganAtMs(), id);
+        if (bytesSinceSave >= Math.max(BYTES_BETWEEN_PAUSES, bytes / SAVES_PER_ROUND)) {
+          save(position, positionFile);
+        }
       }
+      save(position, positionFile);
     } catch (CancellationException e) {
       LOG.debug("The storage is being closed", e);
+    }
+    return interval.minus(elapsed);
+  }
+
+  private List<String> logsAfter(String lastLog) throws IOException {
+    return logs.persistenceIds().stream().filter(id -> id.compareTo(lastLog) > 0).sorted().toList();
+  }
+
+  private void save(ScrubPosition position, Path file) {
+    bytesSinceSave = 0;
+    try {
+      if (stopped.getCount() > 0) {
+        position.write(file);
+      }
+    } catch (IOException e) {
+      LOG.warn(
+          "Scrub cannot store its position; it continues, but may check some logs twice: {}",
+          e.toString());
     }
   }
 
@@ -224,6 +275,7 @@ public final class StorageScrubber {
       throw new CancellationException();
     }
     bytesSincePause += bytes;
+    bytesSinceSave += bytes;
     if (bytesSincePause >= BYTES_BETWEEN_PAUSES) {
       pause.accept((long) (bytesSincePause * nanosForByte));
       bytesSincePause = 0;

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -79,7 +80,7 @@ class StorageScrubberTest {
     damage(fixture.segments("open").get(1));
     damage(fixture.segments("closed").get(1));
 
-    scrub().round(Duration.ofDays(7));
+    scrub().round(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
 
     assertEquals(List.of("closed", "open"), damaged);
     assertEquals(fixture.segments("closed").get(1), damages.get(0).file());
@@ -93,7 +94,7 @@ class StorageScrubberTest {
     Path snapshot = snapshots.file("closed", new SnapshotFiles.Key(20, 1));
     LogFixture.damage(snapshot, 41);
 
-    scrub().round(Duration.ofDays(7));
+    scrub().round(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
 
     assertEquals(List.of("closed"), damaged);
     assertEquals(snapshot, damages.get(0).file());
@@ -106,7 +107,7 @@ class StorageScrubberTest {
       LogFixture.damage(fixture.logs().folder(id).resolve(LogCheckpoint.FILE), 20);
     }
 
-    scrub().round(Duration.ofDays(7));
+    scrub().round(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
 
     assertEquals(List.of("closed", "open"), damaged);
   }
@@ -120,7 +121,7 @@ class StorageScrubberTest {
     FileVersionTest.makeNewer(snapshot, 36, (int) Files.size(snapshot));
     damage(fixture.segments("sound").get(1));
 
-    scrub().round(Duration.ofDays(7));
+    scrub().round(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
 
     assertEquals(List.of("sound"), damaged);
   }
@@ -146,7 +147,7 @@ class StorageScrubberTest {
                 throw new UncheckedIOException(e);
               }
             })
-        .round(Duration.ofDays(7));
+        .round(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);
 
     assertEquals(List.of(), damaged);
   }
@@ -157,7 +158,7 @@ class StorageScrubberTest {
       fixture.commit("large", i, "y".repeat(2 << 20));
     }
 
-    scrub().round(Duration.ofSeconds(100));
+    scrub().round(Duration.ofSeconds(100), Files.createTempFile(directory, "scrub", ""), 0);
 
     double seconds = rested / 1e9;
     assertThat(seconds).as(seconds + " s").isNotNaN().isGreaterThan(60).isLessThanOrEqualTo(100);
@@ -179,8 +180,38 @@ class StorageScrubberTest {
             new SnapshotFiles(journal.resolve("none")),
             (id, it) -> reported.add(it.file()),
             nanos -> {})
-        .round(Duration.ofSeconds(1));
+        .round(Duration.ofSeconds(1), Files.createTempFile(directory, "scrub", ""), 0);
 
     assertEquals(List.of(file), reported);
+  }
+
+  @Test
+  void a_node_that_restarts_daily_continues_its_scrub_and_begins_the_next_one_on_time()
+      throws IOException {
+    fixture.commit("large", 1, "y".repeat(2 << 20));
+    fixture.commit("larger", 1, "y".repeat(2 << 20));
+    damage(fixture.segments("closed").get(1));
+    damage(fixture.segments("sound").get(1));
+    Path position = directory.resolve("scrub");
+    Duration week = Duration.ofDays(7);
+    new StorageScrubber(
+            fixture.logs(),
+            snapshots,
+            (id, damage) -> damaged.add(id),
+            nanos -> {
+              if (ScrubPosition.read(position, 0).lastLog().equals("large")) {
+                throw new CancellationException();
+              }
+            })
+        .round(week, position, 0);
+    assertEquals(List.of("closed"), damaged);
+
+    for (int day = 1; day < 7; day++) {
+      scrub().round(week, position, Duration.ofDays(day).toMillis());
+      assertEquals(List.of("closed", "sound"), damaged);
+    }
+
+    scrub().round(week, position, week.toMillis());
+    assertEquals(List.of("closed", "sound", "closed", "sound"), damaged);
   }
 }

@@ -104,15 +104,19 @@ final class BackupScrubber {
       } else if (!partitions.isEmpty()) {
         PartitionId id = partitions.remove(partitions.size() - 1);
         folder = catalog.folder(cluster, id);
-        Optional.ofNullable(last.partitions().get(id)).ifPresent(it -> list(it.range(), found));
+        Optional.ofNullable(last.partitions().get(id))
+            .ifPresent(it -> list(it.range(), last.backup().id(), found));
       }
     }
     return found;
   }
 
-  private void list(LogRange range, List<String> found) {
+  private void list(LogRange range, long backupId, List<String> found) {
     CoveringObjects cover = ArchiveListing.list(folder).cover(range);
-    objects.addAll(cover.objects());
+    // Reading a large partition can take longer than a controller runs, so the start varies.
+    List<ObjectName> rotated = new ArrayList<>(cover.objects());
+    Collections.rotate(rotated, (int) backupId);
+    objects.addAll(rotated);
     if (!cover.isComplete()) {
       found.add(folder.lacks(cover.firstMissingFrom(cover.start())).getMessage());
     }
