@@ -60,7 +60,7 @@ class DispatchTest {
           new Exemption(
               "DiscardedRecords LogEvent",
               "they remove nothing, or only what retention and compaction remove everywhere",
-              "BatchesAppended BatchesCleaned CleaningStarted CleaningStopped"
+              "BatchesAppended BatchesCleaned CleaningRecorded CleaningStarted CleaningStopped"
                   + " HighWatermarkCheckpointed LeaderEpochStarted LocalStartAdvanced"
                   + " LogStartAdvanced ProducersAged ProducersLearned SnapshotTaken"
                   + " VoteRecorded VotersRecorded"),
@@ -109,7 +109,7 @@ class DispatchTest {
           new Exemption(
               "QuorumFollower LogEvent",
               "no others take records away from a quorum's log",
-              "BatchesAppended BatchesCleaned CleaningStarted CleaningStopped"
+              "BatchesAppended BatchesCleaned CleaningRecorded CleaningStarted CleaningStopped"
                   + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced"
                   + " SnapshotTaken VoteRecorded VotersRecorded LocalStartAdvanced RemotePartInstalled"
                   + " ProducersAged ProducersLearned"),
@@ -136,7 +136,7 @@ class DispatchTest {
           new Exemption(
               "LogAccess LogEvent",
               "no others change what the cache holds",
-              "BatchesCleaned CleaningStarted CleaningStopped"
+              "BatchesCleaned CleaningRecorded CleaningStarted CleaningStopped"
                   + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced SnapshotTaken"
                   + " VoteRecorded VotersRecorded LocalStartAdvanced ProducersAged ProducersLearned"),
           new Exemption(
@@ -167,7 +167,7 @@ class DispatchTest {
           new Exemption(
               "PartitionLog LogEvent",
               "no others free space on the disk",
-              "CleaningStarted LeaderEpochStarted LogTruncated ProducersAged ProducersLearned VoteRecorded VotersRecorded"),
+              "CleaningRecorded CleaningStarted LeaderEpochStarted LogTruncated ProducersAged ProducersLearned VoteRecorded VotersRecorded"),
           new Exemption(
               "QuorumCore ReplicaResponse",
               "refused: members do not ask for them",

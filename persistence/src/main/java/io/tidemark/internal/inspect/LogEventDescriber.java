@@ -72,6 +72,10 @@ final class LogEventDescriber {
       kind("cleaning-started").with("erases", e.erases());
     } else if (event instanceof LogEvent.CleaningStopped) {
       kind("cleaning-stopped");
+    } else if (event instanceof LogEvent.CleaningRecorded e) {
+      kind("cleaning-recorded")
+          .with("firstDirtyOffset", e.scan().firstDirty())
+          .with("erasedUntil", e.erasure().since());
     } else if (event instanceof LogEvent.BatchesCleaned e) {
       kind("batches-cleaned");
       batches = batchesOf(e.content());

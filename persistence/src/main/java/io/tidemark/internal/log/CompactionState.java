@@ -34,9 +34,11 @@ public record CompactionState(
     long pass,
     Running running,
     long lastEvent,
-    long deadBytes) {
+    long deadBytes,
+    CompactionHistory history) {
   public static final CompactionState NONE =
-      new CompactionState(LogLayout.EMPTY, CleanedRange.NONE, 0, 0, null, 0, 0);
+      new CompactionState(
+          LogLayout.EMPTY, CleanedRange.NONE, 0, 0, null, 0, 0, CompactionHistory.NONE);
 
   /**
    * A pass that has begun.
@@ -97,24 +99,55 @@ public record CompactionState(
 
   /** A running pass ends, because it has relied on the old range. */
   public CompactionState with(CleanedRange other) {
-    return new CompactionState(layout, other, began, pass, null, lastEvent, stopped().deadBytes);
+    return new CompactionState(
+        layout,
+        other,
+        began,
+        pass,
+        null,
+        lastEvent,
+        stopped().deadBytes,
+        history.rewritten(other, history.sweptAt()));
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Most appends leave the history as it is.
+  CompactionState with(CompactionHistory other) {
+    return other == history
+        ? this
+        : new CompactionState(layout, range, began, pass, running, lastEvent, deadBytes, other);
+  }
+
+  /** A truncation or a new copy of the log may have been written after the event was queued. */
+  CompactionState recorded(LogEvent.CleaningRecorded event, long endOffset) {
+    return event.pass() == pass
+        ? with(history.recorded(event.scan(), event.erasure()).truncatedTo(endOffset))
+        : this;
   }
 
   CompactionState started(Running next) {
-    return new CompactionState(layout, range, began, pass, next, next.began(), stopped().deadBytes);
+    return new CompactionState(
+        layout, range, began, pass, next, next.began(), stopped().deadBytes, history);
   }
 
   CompactionState stopped() {
     return running == null
         ? this
         : new CompactionState(
-            layout, range, began, pass, null, lastEvent, deadBytes + running.written().bytes());
+            layout,
+            range,
+            began,
+            pass,
+            null,
+            lastEvent,
+            deadBytes + running.written().bytes(),
+            history);
   }
 
   CompactionState cleaned(BatchesCleaned event, long sequenceNr) {
     int size = event.content().buffer().remaining();
     if (running == null) {
-      return new CompactionState(layout, range, began, pass, null, sequenceNr, deadBytes + size);
+      return new CompactionState(
+          layout, range, began, pass, null, sequenceNr, deadBytes + size, history);
     }
     List<RecordBatch> batches = event.content().list();
     LogLayout written = running.written();
@@ -124,7 +157,7 @@ public record CompactionState(
     }
     if (event.completed() == null) {
       Running next = new Running(running.began(), running.pinned(), running.deadBefore(), written);
-      return new CompactionState(layout, range, began, pass, next, sequenceNr, deadBytes);
+      return new CompactionState(layout, range, began, pass, next, sequenceNr, deadBytes, history);
     }
     return new CompactionState(
         written,
@@ -133,7 +166,8 @@ public record CompactionState(
         sequenceNr,
         null,
         sequenceNr,
-        deadBytes + bytes());
+        deadBytes + bytes(),
+        history.rewritten(event.completed(), Math.max(history.sweptAt() + 1, event.writtenAt())));
   }
 
   CompactionState restarted(LogRestarted event, long sequenceNr) {
@@ -148,7 +182,8 @@ public record CompactionState(
         copied == 0 ? 0 : sequenceNr,
         null,
         0,
-        stopped().deadBytes + bytes());
+        stopped().deadBytes + bytes(),
+        history.truncatedTo(0).rewritten(empty, 0));
   }
 
   CompactionState truncateFromStart(long startOffset) {
@@ -157,6 +192,6 @@ public record CompactionState(
     }
     LogLayout kept = layout.dropBefore(startOffset, end());
     return new CompactionState(
-        kept, range, began, pass, running, lastEvent, deadBytes + bytes() - kept.bytes());
+        kept, range, began, pass, running, lastEvent, deadBytes + bytes() - kept.bytes(), history);
   }
 }

@@ -94,6 +94,15 @@ public sealed interface LogEvent {
   record CleaningStopped() implements CleanerEvent {}
 
   /**
+   * Stores what a pass has found, or starts the erasure deadline of a log that has none yet.
+   *
+   * @param pass the {@link CompactionState#pass} that the event describes. A log that has been
+   *     replaced meanwhile ignores the event
+   */
+  record CleaningRecorded(long pass, CompactionHistory.Scan scan, ErasureProgress erasure)
+      implements CleanerEvent {}
+
+  /**
    * The next surviving batches of the running pass. Reads use none of them before the last event.
    * The log ignores the event if a truncation has ended the pass meanwhile.
    *

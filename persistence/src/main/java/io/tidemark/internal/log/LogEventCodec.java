@@ -56,6 +56,7 @@ public final class LogEventCodec {
   private static final byte REMOTE_PART_INSTALLED = 16;
   private static final byte PRODUCERS_LEARNED = 17;
   private static final byte PRODUCERS_AGED = 18;
+  private static final byte CLEANING_RECORDED = 19;
 
   private static final ParsedBatches NO_BATCHES = new ParsedBatches(ByteBuffer.allocate(0));
 
@@ -87,6 +88,9 @@ public final class LogEventCodec {
     if (event instanceof LogEvent.ProducersLearned learned) {
       return HEAD + learned.earlier().sizeInBytes();
     }
+    if (event instanceof LogEvent.CleaningRecorded) {
+      return HEAD + 8 + CompactionHistory.Scan.BYTES + ErasureProgress.BYTES;
+    }
     return HEAD + 40;
   }
 
@@ -111,6 +115,8 @@ public final class LogEventCodec {
       put(out, CLEANING_STARTED, e, (buffer, value) -> buffer.put((byte) (value.erases() ? 1 : 0)));
     } else if (event instanceof LogEvent.CleaningStopped e) {
       put(out, CLEANING_STOPPED, e, (buffer, value) -> {});
+    } else if (event instanceof LogEvent.CleaningRecorded e) {
+      put(out, CLEANING_RECORDED, e, LogEventCodec::putRecorded);
     } else if (event instanceof BatchesCleaned e) {
       put(out, CLEANED, e, LogEventCodec::putCleaned);
       out.put(e.content().buffer().duplicate());
@@ -161,6 +167,11 @@ public final class LogEventCodec {
     if (event.completed() != null) {
       event.completed().put(out);
     }
+  }
+
+  private static void putRecorded(ByteBuffer out, LogEvent.CleaningRecorded event) {
+    event.scan().put(out.putLong(event.pass()));
+    event.erasure().put(out);
   }
 
   private static void putInstalled(ByteBuffer out, RemotePartInstalled event) {
@@ -254,6 +265,9 @@ public final class LogEventCodec {
       case COPY_STARTED -> new LogRestarted(in.getLong(), in.getLong(), in.getLong());
       case CLEANING_STARTED -> new LogEvent.CleaningStarted(in.get() != 0);
       case CLEANING_STOPPED -> new LogEvent.CleaningStopped();
+      case CLEANING_RECORDED ->
+          new LogEvent.CleaningRecorded(
+              in.getLong(), CompactionHistory.Scan.get(in), ErasureProgress.get(in));
       case CLEANED ->
           new BatchesCleaned(NO_BATCHES, in.getLong(), in.get() == 0 ? null : CleanedRange.get(in));
       case HW_CHECKPOINTED -> new HighWatermarkCheckpointed(in.getLong());

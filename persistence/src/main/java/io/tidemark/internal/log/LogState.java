@@ -160,6 +160,11 @@ public record LogState(
     return startOffset > cleaning.range().start() || layout.hasDeadBatchesAround(cleaning.began());
   }
 
+  /** Returns whether the log has changed in a way that no erasing pass has dealt with yet. */
+  public boolean mayHaveDataToErase() {
+    return endOffset > cleaning.history().erasure().firstDirty() || hasResidue();
+  }
+
   public boolean isEmpty() {
     return startOffset == endOffset;
   }
@@ -250,6 +255,8 @@ public record LogState(
       return with(seq, producers, layout, cleaning.started(pass));
     } else if (event instanceof LogEvent.CleaningStopped) {
       return with(seq, producers, layout, cleaning.stopped());
+    } else if (event instanceof LogEvent.CleaningRecorded recorded) {
+      return with(seq, producers, layout, cleaning.recorded(recorded, endOffset));
     } else if (event instanceof LogEvent.BatchesCleaned cleaned) {
       return cleaned(cleaned, seq);
     } else if (event instanceof SnapshotTaken taken) {
@@ -419,8 +426,20 @@ public record LogState(
         newProducers,
         newQuorum,
         newLayout,
-        cleaning,
+        cleaning.with(historyAfter(event)),
         localStartOffset);
+  }
+
+  private CompactionHistory historyAfter(BatchesAppended event) {
+    CompactionHistory history = cleaning.history();
+    boolean hasDeadline = history.erasure().since() > 0;
+    return hasDeadline
+        ? history.appended(
+            event.content().list(),
+            event.appendedAt(),
+            event.highWatermark() > endOffset,
+            !mayHaveDataToErase())
+        : history;
   }
 
   private LogState truncate(LogTruncated event, long seq) {
@@ -445,7 +464,7 @@ public record LogState(
         producers.truncateFromEnd(end),
         quorum.with(quorum.voterSets().truncateFromEnd(end)),
         layout.truncateFromEnd(end, seq),
-        cleaning.stopped(),
+        cleaning.stopped().with(cleaning.history().truncatedTo(end)),
         localStartOffset);
   }
 
@@ -527,6 +546,10 @@ public record LogState(
               + endOffset
               + ")");
     }
+  }
+
+  LogState with(CompactionHistory history) {
+    return with(cleaning.with(history));
   }
 
   LogState withProducerHours(List<Long> hours) {

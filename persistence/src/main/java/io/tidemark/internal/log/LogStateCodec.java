@@ -53,7 +53,8 @@ public final class LogStateCodec {
         + (state.hasRemotePart() ? 8 : 0)
         + (hasEarlierProducers(state) ? state.producers().earlier().sizeInBytes() : 0)
         + 8 * state.producers().hours().size()
-        + (hasHours(state) ? 4 : 0);
+        + (hasHours(state) ? 4 : 0)
+        + (hasHistory(state) ? CompactionHistory.BYTES : 0);
   }
 
   private static boolean hasEarlierProducers(LogState state) {
@@ -61,7 +62,11 @@ public final class LogStateCodec {
   }
 
   private static boolean hasHours(LogState state) {
-    return !state.producers().hours().isEmpty();
+    return hasHistory(state) || !state.producers().hours().isEmpty();
+  }
+
+  private static boolean hasHistory(LogState state) {
+    return !state.cleaning().history().equals(CompactionHistory.NONE);
   }
 
   private static int sizeOf(LogLayout layout) {
@@ -115,6 +120,9 @@ public final class LogStateCodec {
       out.putInt(state.producers().hours().size());
       state.producers().hours().forEach(out::putLong);
     }
+    if (hasHistory(state)) {
+      state.cleaning().history().put(out);
+    }
   }
 
   private static void put(ByteBuffer out, CompactionState cleaning) {
@@ -139,7 +147,8 @@ public final class LogStateCodec {
             ? null
             : new CompactionState.Running(in.getLong(), in.getLong(), in.getLong(), layout(in)),
         in.getLong(),
-        in.getLong());
+        in.getLong(),
+        CompactionHistory.NONE);
   }
 
   private static void put(ByteBuffer out, LogLayout layout) {
@@ -194,7 +203,11 @@ public final class LogStateCodec {
                   .withLocalStart(version == VERSION ? fields.getLong() : 0)
                   .with(
                       fields.hasRemaining() ? EarlierProducers.get(fields) : EarlierProducers.NONE)
-                  .withProducerHours(hours(fields)));
+                  .withProducerHours(hours(fields))
+                  .with(
+                      fields.hasRemaining()
+                          ? CompactionHistory.get(fields)
+                          : CompactionHistory.NONE));
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("log snapshot ends too early", e);
     }

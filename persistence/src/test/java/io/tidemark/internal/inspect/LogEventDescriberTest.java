@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.journal.segment.StoredEntry;
+import io.tidemark.internal.log.CompactionHistory;
+import io.tidemark.internal.log.ErasureProgress;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
@@ -49,6 +51,7 @@ class LogEventDescriberTest {
           new VotersRecorded(VOTERS),
           new LogEvent.CleaningStarted(true),
           new LogEvent.CleaningStopped(),
+          new LogEvent.CleaningRecorded(0, CompactionHistory.Scan.NONE, ErasureProgress.NONE),
           new LogEvent.BatchesCleaned(
               new BatchesAppended(ByteBuffer.allocate(0), 8).content(), 8, null),
           new LogEvent.LocalStartAdvanced(4),
@@ -81,7 +84,7 @@ class LogEventDescriberTest {
       assertTrue(!entry.event().isEmpty(), event::toString);
       assertEquals(hasContent, !entry.fields().isEmpty(), event::toString);
     }
-    assertEquals(17, ALL.stream().map(event -> entry(event).event()).distinct().count());
+    assertEquals(18, ALL.stream().map(event -> entry(event).event()).distinct().count());
     assertEquals(
         "{startOffset=30, endOffset=40, epoch=3, contentBytes=7, voters=[1 %s host:1]}"
             .formatted(DIRECTORY),

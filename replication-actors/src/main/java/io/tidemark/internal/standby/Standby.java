@@ -106,7 +106,9 @@ public final class Standby implements CoordinatorCore {
   private long busyUntil;
   private long nextSecond;
   private long limitAgainAt;
-  private long compactionLimit;
+
+  /** The last limit that was sent to the replica; −1 before the first one. */
+  private long compactionLimit = -1;
 
   /** For handlers that take no time. */
   public Standby(Setup setup, long firstRequestId) {
@@ -234,8 +236,10 @@ public final class Standby implements CoordinatorCore {
     reads.timePassed();
     watches.timePassed();
     long limit = applier.state.compactionLimit(applier.applied());
+    // A state that is still loading knows neither all records nor the limits of all outboxes.
+    boolean hasLoaded = compactionLimit >= 0 || applier.isCaughtUp();
     // The limit is also resent periodically, because a replica forgets it when it restarts.
-    if (limit != compactionLimit || sender.now >= limitAgainAt) {
+    if (hasLoaded && (limit != compactionLimit || sender.now >= limitAgainAt)) {
       limitAgainAt = sender.now + REPEAT_LIMIT_NANOS;
       compactionLimit = limit;
       sender.limitCompaction(setup.partition(), limit, applier.state.noLagBytes());

@@ -545,4 +545,40 @@ class ArchiveScenariosTest {
     assertEquals(5, partition.log(1).startOffset());
     assertEquals(3, partition.log(1).sequenceNr() - writesBefore);
   }
+
+  @Test
+  void a_new_leader_epoch_uploads_a_base_only_after_another_rewrite() {
+    given(rules(ALL, EAGER, null), 1);
+    lead(1, 1, 1);
+    writeKeys("k=1", "k=2");
+    partition.pass(5 * INTERVAL_MS);
+    scenario.pass(CompactedPartition.DAY);
+    partition.pump();
+    assertEquals(1, partition.coverOf(1).base().leaderEpoch());
+
+    lead(1, 2, 1);
+    scenario.pass(2 * CompactedPartition.DAY);
+    partition.pump();
+    assertEquals(1, partition.coverOf(1).base().leaderEpoch());
+
+    writeKeys("k=3");
+    partition.pass(5 * INTERVAL_MS);
+    assertEquals(2, partition.coverOf(1).base().leaderEpoch());
+  }
+
+  @Test
+  void replicas_of_a_busy_log_wait_for_the_upload_so_that_one_sweep_erases_everything() {
+    given(rules(ALL, new CompactionSettings(0, 0.5, 0, 100 * INTERVAL_MS), null), 1, 2);
+    lead(1, 1, 1, 2);
+    writeKeys("k=1", "k=2");
+    for (int i = 0; i < 100; i++) {
+      writeKeys("other" + i + "=1");
+      partition.pass(INTERVAL_MS / 5);
+    }
+
+    for (int id : List.of(1, 2)) {
+      assertTrue(partition.log(id).cleaning().end() > 0);
+      assertFalse(partition.log(id).hasResidue());
+    }
+  }
 }

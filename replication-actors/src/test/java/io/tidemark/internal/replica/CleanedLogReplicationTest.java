@@ -323,8 +323,7 @@ class CleanedLogReplicationTest {
     partition.pass(600_000);
     partition.pass(600_000);
     assertEquals(0, partition.log(A).cleaning().end());
-    partition.pass(3_600_000);
-
+    partition.pass(DAY);
     assertEquals(4, partition.log(A).cleaning().end());
   }
 }

@@ -40,7 +40,11 @@ public final class ScenarioDisk implements JournalEntrySource {
 
   /** The event in flight is durable. */
   public void persist() {
-    put(writing.at(WRITTEN_AT));
+    persist(WRITTEN_AT);
+  }
+
+  public void persist(long wallClockMs) {
+    put(writing.at(wallClockMs));
     writing = null;
   }
 

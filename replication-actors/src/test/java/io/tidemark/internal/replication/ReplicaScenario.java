@@ -422,7 +422,7 @@ public final class ReplicaScenario {
   }
 
   public void persisted(int id) {
-    replicas.get(id).disk.persist();
+    replicas.get(id).disk.persist(wallClockMs());
     input(id, new ReplicaInput.LogPersisted(replicas.get(id).disk.state()));
   }
 

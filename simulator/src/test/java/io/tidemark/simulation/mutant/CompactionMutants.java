@@ -2,11 +2,13 @@ package io.tidemark.simulation.mutant;
 
 import io.tidemark.internal.log.CleanedRange;
 import io.tidemark.internal.log.CompactionState;
+import io.tidemark.internal.log.ErasureProgress;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesCleaned;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.BatchSource;
 import io.tidemark.internal.log.compaction.CleanerProgress;
+import io.tidemark.internal.log.compaction.CleanerProgress.Erasable;
 import io.tidemark.internal.log.compaction.CleanerSizes;
 import io.tidemark.internal.log.compaction.CompactionPassPlan;
 import io.tidemark.internal.log.compaction.LogCleaner;
@@ -97,7 +99,8 @@ final class CompactionMutants {
                   own.pass(),
                   null,
                   own.lastEvent(),
-                  own.deadBytes()));
+                  own.deadBytes(),
+                  own.history()));
     }
   }
 
@@ -264,6 +267,63 @@ final class CompactionMutants {
                 it.tombstonesRemovedBelow(),
                 new CleanedRange.Tombstones(it.end(), last.writtenAt()));
         return log.apply(new BatchesCleaned(last.content(), last.writtenAt(), whole));
+      }
+      return log.apply(event);
+    }
+  }
+
+  /** Changes what the mark phase reports about the records that must be erased. */
+  private abstract static class WrongFindings extends MutationPoints {
+    abstract Erasable instead(Erasable found);
+
+    @Override
+    public CleanerProgress clean(LogCleaner cleaner, BatchSource source, long wallClockMs) {
+      CleanerProgress progress = cleaner.step(source, wallClockMs);
+      return progress instanceof CleanerProgress.Marked it
+          ? new CleanerProgress.Marked(
+              it.firstDirty(),
+              it.youngTimestamp(),
+              it.partial(),
+              it.bytes(),
+              instead(it.erasable()))
+          : progress;
+    }
+  }
+
+  static final class DeadDataIgnored extends WrongFindings {
+    @Override
+    Erasable instead(Erasable found) {
+      return new Erasable(false, false, false, found.blockedSince());
+    }
+  }
+
+  static final class ExpiredTombstonesIgnored extends WrongFindings {
+    @Override
+    Erasable instead(Erasable found) {
+      return new Erasable(found.data(), false, found.keepsTombstones(), found.blockedSince());
+    }
+  }
+
+  static final class KeptTombstonesForgotten extends WrongFindings {
+    @Override
+    Erasable instead(Erasable found) {
+      return new Erasable(found.data(), found.remains(), false, found.blockedSince());
+    }
+  }
+
+  static final class EveryPassErases extends MutationPoints {
+    @Override
+    public LogState applied(LogState log, LogEvent event) {
+      if (event instanceof LogEvent.CleaningRecorded recorded) {
+        ErasureProgress real = recorded.erasure();
+        var claimed =
+            new ErasureProgress(
+                real.since(),
+                log.endOffset(),
+                real.pending(),
+                real.pending(),
+                ErasureProgress.NONE.remains());
+        return log.apply(new LogEvent.CleaningRecorded(recorded.pass(), recorded.scan(), claimed));
       }
       return log.apply(event);
     }

@@ -132,6 +132,16 @@ public enum Mutant implements Supplier<MutationPoints> {
   EPOCHS_MERGED(CompactionMutants.EpochsMerged::new, SimulationProfile.COMPACTION),
   /** A pass stops marking when its map is full. */
   ONE_ROUND_ONLY(CompactionMutants.OneRoundOnly::new, SimulationProfile.COMPACTION),
+  /** The application's obsolete records count as bookkeeping, which has no deadline. */
+  DEAD_DATA_IGNORED(CompactionMutants.DeadDataIgnored::new, SimulationProfile.COMPACTION),
+  /** Expired tombstones are no reason to rewrite a log at its erasure deadline. */
+  EXPIRED_TOMBSTONES_IGNORED(
+      CompactionMutants.ExpiredTombstonesIgnored::new, SimulationProfile.COMPACTION),
+  /** An idle log forgets that it still has tombstones to erase. */
+  KEPT_TOMBSTONES_FORGOTTEN(
+      CompactionMutants.KeptTombstonesForgotten::new, SimulationProfile.COMPACTION),
+  /** Each pass is stored as if it had left nothing to erase. */
+  EVERY_PASS_ERASES(CompactionMutants.EveryPassErases::new, SimulationProfile.COMPACTION),
   /** A replica leads with a part of a copy. */
   HALF_COPY_KEPT(CompactionMutants.HalfCopyKept::new, SimulationProfile.UNCLEAN_COMPACTION),
   /** A truncation keeps the cleaned part, although the records that replaced others are lost. */

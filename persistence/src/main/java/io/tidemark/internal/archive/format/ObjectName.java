@@ -51,7 +51,7 @@ public record ObjectName(
    * not be mixed, because one may lack a tombstone that the other needs.
    *
    * @param leaderEpoch that of the leader that uploaded it
-   * @param pass that leader's cleaning pass
+   * @param pass when that leader rewrote its log, in ms since the epoch; 0 if it copied the log
    */
   public record Base(long end, int leaderEpoch, long pass) {
     /** Older bases first. */

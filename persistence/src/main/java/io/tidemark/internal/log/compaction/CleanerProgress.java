@@ -19,8 +19,21 @@ public sealed interface CleanerProgress {
    *     otherwise {@link Long#MIN_VALUE}
    * @param partial whether the memory for marks was used up, so that another pass must follow
    */
-  record Marked(long firstDirty, long youngTimestamp, boolean partial, Bytes bytes)
+  record Marked(
+      long firstDirty, long youngTimestamp, boolean partial, Bytes bytes, Erasable erasable)
       implements CleanerProgress {}
+
+  /**
+   * What a pass has found that the erasure deadline applies to.
+   *
+   * @param data whether a sweep removes deleted, overwritten or aborted data of the application
+   * @param remains whether a sweep removes expired tombstones with the application's keys, or
+   *     replies that may quote data which an earlier sweep removed
+   * @param keepsTombstones whether tombstones with the application's keys stay
+   * @param blockedSince the oldest timestamp of the deletions and overwrites that the compaction
+   *     limit holds back; {@link Long#MAX_VALUE} for none
+   */
+  record Erasable(boolean data, boolean remains, boolean keepsTombstones, long blockedSince) {}
 
   /**
    * Sizes of a pass's records.

@@ -22,13 +22,16 @@ final class KeyLookupBuffer {
     long number;
     int bytes;
     boolean isTombstone;
+    RecordContent content = RecordContent.DATA;
   }
 
   private final List<Entry> entries = Stream.generate(Entry::new).limit(CAPACITY).toList();
   private final KeyHash hash;
+  private final boolean isInternal;
   private int size;
 
-  KeyLookupBuffer(UUID salt) {
+  KeyLookupBuffer(UUID salt, boolean isInternal) {
+    this.isInternal = isInternal;
     this.hash = new KeyHash(salt);
   }
 
@@ -48,6 +51,7 @@ final class KeyLookupBuffer {
     entry.number = number;
     entry.bytes = record.bodyBytes();
     entry.isTombstone = KeepFromHeader.isTombstone(record);
+    entry.content = RecordContent.of(record, isInternal);
     return size == CAPACITY;
   }
 

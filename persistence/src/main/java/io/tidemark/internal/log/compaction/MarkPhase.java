@@ -60,13 +60,18 @@ final class MarkPhase {
   private long tombstoneBytes;
   private long dirtyBytes;
 
+  private boolean removesData;
+  private boolean removesRemains;
+  private boolean keepsTombstones;
+  private long blockedSince = Long.MAX_VALUE;
+
   MarkPhase(CompactionPassPlan plan, CleanerSizes sizes, ReplacedRecords replaced) {
     this.plan = plan;
     this.sizes = sizes;
     this.replaced = replaced;
     this.remembered = plan.rememberedBatches();
     this.keys = new KeyOffsetMap(sizes.map(), plan.end() - plan.firstDirty());
-    this.pendingLookups = new KeyLookupBuffer(plan.salt());
+    this.pendingLookups = new KeyLookupBuffer(plan.salt(), plan.retained().isInternal());
     beginFilling(plan.firstDirty());
   }
 
@@ -82,7 +87,8 @@ final class MarkPhase {
           partial ? roundStart : roundEnd,
           youngTimestamp,
           partial,
-          new CleanerProgress.Bytes(allBytes, deadBytes, tombstoneBytes, dirtyBytes));
+          new CleanerProgress.Bytes(allBytes, deadBytes, tombstoneBytes, dirtyBytes),
+          new CleanerProgress.Erasable(removesData, removesRemains, keepsTombstones, blockedSince));
     }
     if (scan.hasEnded()) {
       keys.clear();
@@ -157,6 +163,7 @@ final class MarkPhase {
     allBytes = 0;
     deadBytes = 0;
     tombstoneBytes = 0;
+    keepsTombstones = false;
     dirtyBytes = 0;
   }
 
@@ -185,27 +192,48 @@ final class MarkPhase {
       allBytes += bytes;
       if (hidden) {
         deadBytes += keptMarker ? 0 : bytes;
+        removesData |= !batch.isControl();
       } else if (record.offset() >= roundEnd) {
         dirtyBytes += bytes;
+        noteIfBlocked(record);
         if (firstYoung >= 0 && record.hasKey() && pendingLookups.add(record, recordIndex, 0)) {
           markWaiting();
         }
       } else if (replaced.contains(recordIndex) || plan.isExpired(record)) {
         deadBytes += bytes;
+        removesRemains |= plan.isExpired(record) && isData(record);
       } else if (record.hasKey() && pendingLookups.add(record, recordIndex, 0)) {
         markWaiting();
       }
     }
   }
 
+  private boolean isData(RecordReader record) {
+    return RecordContent.of(record, plan.retained().isInternal()) == RecordContent.DATA;
+  }
+
+  private void noteIfBlocked(RecordReader record) {
+    if (record.offset() >= plan.retained().fromOffset()
+        && KeepFromHeader.of(record, plan.retained().isInternal()) > 0
+        && isData(record)) {
+      blockedSince = Math.min(blockedSince, record.timestamp());
+    }
+  }
+
   private void markWaiting() {
+    long repliesBelow = plan.log().cleaning().history().erasure().remains().repliesBelow();
     for (KeyLookupBuffer.Entry record : pendingLookups.take(keys)) {
       boolean isReplaced = record.offset < keys.get(record.first, record.second);
+      boolean isData = record.content == RecordContent.DATA;
+      removesData |= isReplaced && isData;
+      removesRemains |=
+          isReplaced && record.content == RecordContent.REPLIES && record.offset < repliesBelow;
       if (isReplaced && replaced.add(record.number)) {
         deadBytes += record.bytes;
         dirtyBytes -= record.offset >= roundEnd ? record.bytes : 0;
       } else {
         partial |= isReplaced;
+        keepsTombstones |= isData && record.isTombstone && record.offset < roundEnd;
         tombstoneBytes += record.isTombstone && record.offset < roundEnd ? record.bytes : 0;
       }
     }

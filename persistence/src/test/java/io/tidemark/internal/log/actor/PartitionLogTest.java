@@ -24,6 +24,8 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.internal.journal.LocalStorage;
 import io.tidemark.internal.journal.log.SegmentLog;
 import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.CompactionHistory;
+import io.tidemark.internal.log.ErasureProgress;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
@@ -178,6 +180,11 @@ class PartitionLogTest {
               log.persist(new BatchesAppended(cleaned, 3));
               log.persist(new LogEvent.CleaningStarted(false));
               log.persist(new LogEvent.CleaningStopped());
+              log.persist(
+                  new LogEvent.CleaningRecorded(
+                      0,
+                      new CompactionHistory.Scan(7, 2, 90, 30, 1),
+                      ErasureProgress.NONE.withSince(5)));
               log.persist(new LogEvent.CleaningStarted(true));
               LogState switched = log.persist(new LogEvent.BatchesCleaned(cleaned, 5, range));
               SegmentLog files = LocalStorage.get(kit.system()).logs().log("topic-0@1");

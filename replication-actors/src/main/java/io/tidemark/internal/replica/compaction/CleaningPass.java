@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.compaction;
 
+import io.tidemark.internal.log.ErasureProgress;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.CleanerProgress;
@@ -8,7 +9,7 @@ import io.tidemark.internal.log.compaction.CleanerSizes;
 import io.tidemark.internal.log.compaction.CompactionPassPlan;
 import io.tidemark.internal.log.compaction.LogCleaner;
 import io.tidemark.internal.protocol.replica.FetchResponse;
-import io.tidemark.internal.replica.compaction.CompactionSchedule.LogObservation;
+import io.tidemark.internal.replica.compaction.CompactionSchedule.Purpose;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
@@ -34,6 +35,9 @@ final class CleaningPass {
 
   /** A read that hangs must not keep the node's other partitions from being cleaned. */
   private static final long STEP_MAX_SECONDS = 120;
+
+  /** The longest wait of a pass for the erasure deadline until its last records are uploaded. */
+  private static final long UPLOAD_WAIT_MAX_MS = 3_600_000;
 
   private enum Phase {
     STARTING,
@@ -63,7 +67,7 @@ final class CleaningPass {
   private final CompactionSchedule schedule;
   private final CleanerSizes sizes;
   private final UUID salt;
-  private final boolean erases;
+  private final Purpose purpose;
 
   /** Whether it cleans records that are not uploaded after a short wait. */
   private final boolean urgent;
@@ -76,6 +80,11 @@ final class CleaningPass {
   /** The log's end at the first event of the pass. */
   private long end;
 
+  private long startedAtWallClockMs;
+
+  /** Whether the pass waits for a regular upload, which can take minutes. */
+  private boolean isParked;
+
   private LogObservation began;
   private LogCleaner cleaner;
   private Marked marked;
@@ -86,25 +95,24 @@ final class CleaningPass {
   /** Null while the pass runs. */
   private Outcome outcome;
 
-  /**
-   * @param erases whether every dead record must leave the disk
-   */
   CleaningPass(
       LogWriter writer,
       CompactionSchedule schedule,
       CleanerSizes sizes,
       UUID salt,
-      boolean erases,
+      Purpose purpose,
       boolean urgent) {
     this.urgent = urgent;
     this.writer = writer;
     this.schedule = schedule;
     this.sizes = sizes;
     this.salt = salt;
-    this.erases = erases;
+    this.purpose = purpose;
   }
 
-  void start(ReplicaStep step) {
+  void start(long wallClockMs, ReplicaStep step) {
+    startedAtWallClockMs = wallClockMs;
+    boolean erases = purpose == Purpose.REQUEST || schedule.settings().hasMaxLag();
     writer.write(new LogEvent.CleaningStarted(erases), step);
   }
 
@@ -128,7 +136,7 @@ final class CleaningPass {
       deadline = step.now() + SETTLE_NANOS;
     } else if (event instanceof LogEvent.BatchesCleaned
         && log.cleaning().pass() == log.sequenceNr()) {
-      schedule.passEnded(began, marked, true);
+      storeResult(true, step);
       outcome =
           new Outcome.Done(
               Math.max(0, before.liveBytes() - log.liveBytes()), marked.partial() ? -1 : end, 0);
@@ -152,13 +160,19 @@ final class CleaningPass {
       ReplicaStep step) {
     LogState log = at.log();
     long settled = Math.min(end, log.lastStableOffset(highWatermark));
-    boolean lacksUpload = urgent && !uploads.allows(log, settled);
+    boolean lacksUpload = awaitsUploads() && !uploads.allows(log, settled);
     if (phase == Phase.SETTLING) {
-      deadline = settlingSince + Math.max(SETTLE_NANOS, lacksUpload ? uploads.waitNanos() : 0);
+      deadline = settlingSince + Math.max(SETTLE_NANOS, lacksUpload ? uploadWaitNanos(uploads) : 0);
+      boolean wasParked = isParked;
+      isParked = lacksUpload && !urgent && step.now() < deadline;
+      if (wasParked) {
+        // The compactor must get the node's permit back before the work can begin.
+        return;
+      }
     }
     if (phase == Phase.SETTLING && (settled == end && !lacksUpload || step.now() >= deadline)) {
       FetchResponse.Archived archived =
-          (lacksUpload ? UploadCompactionLimit.NONE : uploads).archived();
+          (lacksUpload && urgent ? UploadCompactionLimit.NONE : uploads).archived();
       long stable = Math.min(settled, archived.stableOffset());
       long reliedOn = Math.min(highWatermark, archived.offset());
       if (reliedOn < log.cleaning().highWatermark()
@@ -189,6 +203,29 @@ final class CleaningPass {
     }
   }
 
+  /** A sweep that stops at the uploaded offset keeps an old file, and needs a second sweep. */
+  private boolean awaitsUploads() {
+    return urgent || purpose == Purpose.DEADLINE;
+  }
+
+  private long uploadWaitNanos(UploadCompactionLimit uploads) {
+    return urgent
+        ? uploads.waitNanos()
+        : Math.min(UPLOAD_WAIT_MAX_MS, schedule.deadline().retryMs())
+            * ReplicaSettings.NANOS_PER_MS;
+  }
+
+  private void storeResult(boolean swept, ReplicaStep step) {
+    LogState log = writer.log();
+    var pass = new ErasureProgress.Pass(end, startedAtWallClockMs);
+    writer.write(
+        new LogEvent.CleaningRecorded(
+            log.cleaning().pass(),
+            schedule.passEnded(began, marked, purpose, swept),
+            schedule.deadline().after(began, marked, pass, cleaner.plan().end(), log)),
+        step);
+  }
+
   private void work(ReplicaStep step) {
     phase = Phase.WORKING;
     deadline = step.now() + STEP_MAX_SECONDS * 1_000 * ReplicaSettings.NANOS_PER_MS;
@@ -198,7 +235,11 @@ final class CleaningPass {
 
   /** The offset up to which the pass waits for an upload; 0 for none. */
   long awaitedUpload() {
-    return urgent && phase == Phase.SETTLING ? end : 0;
+    return awaitsUploads() && phase == Phase.SETTLING ? end : 0;
+  }
+
+  boolean isParked() {
+    return isParked;
   }
 
   /** Returns whether a step is outstanding. */
@@ -232,8 +273,8 @@ final class CleaningPass {
     marked = found;
     long surviving = found.bytes().all() - found.bytes().dead();
     unwritten = CompactionSchedule.share(began.log().liveBytes(), surviving, found);
-    if (!schedule.isWorthSweeping(began, found, erases)) {
-      schedule.passEnded(began, found, false);
+    if (!schedule.isWorthSweeping(began, found, purpose)) {
+      storeResult(false, step);
       outcome = new Outcome.Done(0, end, began.log().liveBytes() - unwritten);
     } else if (hasRoomFor(unwritten + unwritten / 4, disk)) {
       // The extra quarter is for the writes of producers meanwhile.

@@ -1,6 +1,7 @@
 package io.tidemark.internal.replica.compaction;
 
 import io.tidemark.internal.log.CleanedRange.Tombstones;
+import io.tidemark.internal.log.CompactionHistory.Scan;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.CleanerProgress;
 import io.tidemark.internal.log.compaction.CleanerProgress.Marked;
@@ -13,7 +14,9 @@ import io.tidemark.internal.replica.model.ReplicaInput;
  *
  * <p>A compaction pass first scans for dead records, which newer ones have replaced (mark), and may
  * then rewrite the log without them (sweep). This class remembers the last scan, so that a log
- * without dead records is not read again and again. After a restart, the log is scanned once more.
+ * without dead records is not read again and again. The scan is also stored in the log, for the
+ * time after a restart. A log is rewritten either to free space or to keep its {@link
+ * ErasureDeadline}.
  *
  * <p>All times are in milliseconds. {@code now} is monotonic, and {@code wallClockMs} is Unix time.
  */
@@ -26,7 +29,6 @@ final class CompactionSchedule {
   static final long SMALL_PASS_BYTES = 1 << 20;
 
   private static final long SMALL_PASS_MS = 300_000;
-  private static final long LEAST_PERIOD_MS = 50;
 
   /**
    * After a pass, an internal topic rests for this many new bytes, or for {@link #REST_MS}. A busy
@@ -44,17 +46,19 @@ final class CompactionSchedule {
 
   private static final long NEVER = Long.MIN_VALUE / 2;
 
-  /**
-   * A log at one moment.
-   *
-   * @param cleanable records below this offset may replace others
-   */
-  record LogObservation(
-      LogState log, long cleanable, long noLagBytes, long now, long wallClockMs) {}
+  /** Why a pass runs, which decides how much it must find to rewrite the log. */
+  enum Purpose {
+    SPACE,
+    DEADLINE,
+    REQUEST
+  }
 
   private final CompactionSettings settings;
   private final boolean isInternal;
-  private final long createdAt;
+  private final ErasureDeadline deadline;
+
+  /** When this schedule was created, or the last pass that had to erase began. */
+  private long erasedAt;
 
   /**
    * The last mark: its start, its first dirty offset, and the bytes that were appended before it.
@@ -76,15 +80,25 @@ final class CompactionSchedule {
   CompactionSchedule(CompactionSettings settings, boolean isInternal, LogState log, long now) {
     this.isInternal = isInternal;
     this.settings = settings;
-    this.createdAt = now;
+    this.deadline = new ErasureDeadline(settings);
+    this.erasedAt = now;
     forget(log);
   }
 
-  /** Knows only what the log says about its last sweep. */
+  /** Continues from the log's stored scan, or from its last sweep if it has no such scan. */
   void forget(LogState log) {
-    markedTo = log.cleaning().range().firstDirty();
-    markedBytes = log.bytes() - (log.liveBytes() - log.cleaning().bytes());
-    leftBytes = markedTo < log.cleaning().end() ? log.cleaning().bytes() : 0;
+    Scan scan = log.cleaning().history().scan();
+    if (scan.equals(Scan.NONE)) {
+      markedTo = log.cleaning().range().firstDirty();
+      markedBytes = log.bytes() - (log.liveBytes() - log.cleaning().bytes());
+      leftBytes = markedTo < log.cleaning().end() ? log.cleaning().bytes() : 0;
+    } else {
+      markedTo = scan.firstDirty();
+      markedBytes = scan.appendedBytes();
+      leftBytes = scan.dirtyBytes();
+      markedAtWallClockMs = scan.at();
+      withoutSweep = scan.withoutSweep();
+    }
     youngTimestamp = Long.MIN_VALUE;
     partial = false;
   }
@@ -93,45 +107,51 @@ final class CompactionSchedule {
     return settings;
   }
 
-  /**
-   * The time between two passes over a log that changes. The maximum lag must have room for two
-   * passes, because an open transaction can keep a file until the second one.
-   */
-  long periodMs() {
-    long max = settings.maxLagMs();
-    long period = Math.max((max - settings.minLagMs()) / 4, max / 32);
-    return Math.max(LEAST_PERIOD_MS, Math.min(period, DAY_MS));
+  ErasureDeadline deadline() {
+    return deadline;
   }
 
   boolean isDue(LogObservation observation, ReplicaInput.Disk disk) {
-    return isUrgent(observation)
-        || partial
+    return deadline.isDue(observation)
+        || mustEraseWithoutClock(observation)
+        || isDueForSpace(observation, disk);
+  }
+
+  boolean isDueForSpace(LogObservation observation, ReplicaInput.Disk disk) {
+    return partial
         || !rests(observation, disk) && (isDirty(observation) || isDirtyWithoutLag(observation))
-        || hasNewCleanableRecords(observation)
-            && observation.now() - Math.max(markedAt, createdAt) >= DAY_MS
-        || tombstonesAreDue(observation);
+        || !settings.hasMaxLag()
+            && (hasNewCleanableRecords(observation) && sinceMarkMs(observation) >= DAY_MS
+                || tombstonesAreDue(observation));
   }
 
-  /**
-   * Returns whether a due pass may wait for replicas that are down. The first one after a start
-   * may, because the next node of a rolling restart would otherwise have to copy the log.
-   */
+  /** The purpose of a pass that starts now without a request. */
+  Purpose purpose(LogObservation observation) {
+    return deadline.isNear(observation) || mustEraseWithoutClock(observation)
+        ? Purpose.DEADLINE
+        : Purpose.SPACE;
+  }
+
+  /** Returns whether a due pass may wait for replicas that would otherwise have to copy the log. */
   boolean mayWait(LogObservation observation) {
-    return !isUrgent(observation)
-        || markedAt == NEVER && observation.now() - createdAt < periodMs();
+    return deadline.allowsWaiting(observation) && !mustEraseWithoutClock(observation);
   }
 
-  /** Returns whether the maximum lag requires a pass. */
-  private boolean isUrgent(LogObservation observation) {
-    if (!settings.hasMaxLag() || observation.now() - markedAt < periodMs()) {
-      return false;
+  /** Erasure continues by the monotonic clock while the nodes do not agree on the time. */
+  private boolean mustEraseWithoutClock(LogObservation observation) {
+    return !observation.knowsTime()
+        && deadline.hasWork(observation)
+        && observation.now() - erasedAt >= deadline.periodMs();
+  }
+
+  /** Only the wall clock can tell the age of a scan from before the restart. */
+  private long sinceMarkMs(LogObservation observation) {
+    if (markedAt != NEVER) {
+      return observation.now() - markedAt;
     }
-    // The first pass also erases write-ahead files, which passes without a maximum lag have left.
-    boolean first = markedAt == NEVER && observation.log().cleaning().pass() > 0;
-    return first
-        || hasNewCleanableRecords(observation)
-        || observation.log().hasResidue()
-            && observation.cleanable() == observation.log().endOffset();
+    return observation.knowsTime()
+        ? Math.abs(observation.wallClockMs() - markedAtWallClockMs)
+        : observation.now() - erasedAt;
   }
 
   private boolean hasNewCleanableRecords(LogObservation observation) {
@@ -157,7 +177,7 @@ final class CompactionSchedule {
   }
 
   private boolean isDirty(LogObservation observation) {
-    long sinceMark = observation.now() - markedAt;
+    long sinceMark = sinceMarkMs(observation);
     long dirty =
         observation.log().bytes()
             - markedBytes
@@ -203,9 +223,9 @@ final class CompactionSchedule {
    * two bytes for each byte that it frees.
    *
    * @param observation when the mark began
-   * @param erases whether every dead record must leave the disk
    */
-  boolean isWorthSweeping(LogObservation observation, Marked marked, boolean erases) {
+  boolean isWorthSweeping(LogObservation observation, Marked marked, Purpose purpose) {
+    boolean erases = purpose == Purpose.REQUEST;
     CleanerProgress.Bytes bytes = marked.bytes();
     // Only a sweep lets tombstones begin to expire.
     long gain =
@@ -214,7 +234,9 @@ final class CompactionSchedule {
     double share = erases ? 0 : Math.min(0.5, settings.minCleanableDirtyRatio()) * 2 / 3;
     return gain > 0 && gain >= share * bytes.all()
         || erases && observation.log().hasResidue()
-        || haveExpired(observation.log(), observation.wallClockMs())
+        || purpose == Purpose.DEADLINE && deadline.needsSweep(observation, marked.erasable())
+        || !settings.hasMaxLag()
+            && haveExpired(observation.log(), observation.wallClockMs())
             && !hasNewCleanableRecords(observation)
         || marked.partial()
         || withoutSweep >= MAX_WITHOUT_SWEEP;
@@ -222,8 +244,10 @@ final class CompactionSchedule {
 
   /**
    * @param observation when the mark began
+   * @return what to store in the log
    */
-  void passEnded(LogObservation observation, Marked marked, boolean swept) {
+  Scan passEnded(LogObservation observation, Marked marked, Purpose purpose, boolean swept) {
+    erasedAt = purpose == Purpose.SPACE ? erasedAt : observation.now();
     markedAt = observation.now();
     markedAtWallClockMs = observation.wallClockMs();
     markedTo = marked.firstDirty();
@@ -233,6 +257,7 @@ final class CompactionSchedule {
     youngTimestamp = marked.youngTimestamp();
     partial = marked.partial();
     withoutSweep = swept ? 0 : withoutSweep + 1;
+    return new Scan(markedAtWallClockMs, markedTo, markedBytes, leftBytes, withoutSweep);
   }
 
   /** Estimates the stored size of some records of a pass, which may be compressed. */

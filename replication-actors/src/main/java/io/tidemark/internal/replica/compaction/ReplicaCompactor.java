@@ -7,7 +7,7 @@ import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.protocol.replica.CompactResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.replica.compaction.CleaningPass.Outcome;
-import io.tidemark.internal.replica.compaction.CompactionSchedule.LogObservation;
+import io.tidemark.internal.replica.compaction.CompactionSchedule.Purpose;
 import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.LogWriter;
@@ -36,8 +36,8 @@ public final class ReplicaCompactor {
   private static final long MS = ReplicaSettings.NANOS_PER_MS;
 
   /**
-   * How long compaction waits for an out-of-sync replica, which would afterwards have to copy the
-   * whole log.
+   * How long a pass that only frees space waits for an out-of-sync replica, which would afterwards
+   * have to copy the whole log.
    */
   private static final long OUT_OF_SYNC_WAIT_MS = 3_600_000;
 
@@ -77,6 +77,9 @@ public final class ReplicaCompactor {
   private CleaningPass pass;
   private boolean passIsRequested;
 
+  /** Whether the running pass has given the node's permit to other partitions. */
+  private boolean hasYielded;
+
   /** No pass starts while a step of a dropped one is outstanding, so only one thread can hang. */
   private boolean awaitsStep;
 
@@ -88,6 +91,7 @@ public final class ReplicaCompactor {
    */
   private long clockDifference;
 
+  private boolean knowsTime;
   private long dueSince = NOT_DUE;
   private long retryAt;
   private final Backoff backoffMs = new Backoff(1_000, 600_000);
@@ -129,19 +133,19 @@ public final class ReplicaCompactor {
       long newHighWatermark,
       ReplicaInput.LimitCompaction newLimit,
       ReplicaStep step) {
+    if (limit < 0 && newLimit.offset() >= 0) {
+      nextCheckNanos = step.now();
+    }
     limit = newLimit.offset();
     noLagBytes = newLimit.noLagBytes();
     view = newView;
     highWatermark = newHighWatermark;
-    CompactionSettings settings =
-        view.restore().kept() || view.topic().internal() && limit < 0
-            ? null
-            : view.topic().compaction();
+    CompactionSettings settings = view.restore().kept() ? null : view.topic().compaction();
     if (!Objects.equals(settings, schedule == null ? null : schedule.settings())) {
       configure(settings, step);
     }
     if (pass != null && pass.outcome() == null) {
-      pass.advance(observe(step), highWatermark, limit(), uploads, step);
+      advancePass(step);
     }
     if (pass != null && pass.outcome() != null) {
       ended(pass.outcome(), step);
@@ -165,8 +169,29 @@ public final class ReplicaCompactor {
     }
   }
 
+  /** A pass that waits for an upload delays neither other partitions nor an urgent pass. */
+  private void advancePass(ReplicaStep step) {
+    if (!hasYielded || pass.isParked()) {
+      pass.advance(observe(step), highWatermark, limit(), uploads, step);
+    }
+    if (pass.isParked() && isUrgent()) {
+      releaseTurn();
+    } else if (pass.isParked()) {
+      hasYielded = true;
+      permit.leave(this);
+    } else if (hasYielded) {
+      long wait = permit.await(this);
+      hasYielded = wait > 0;
+      if (hasYielded) {
+        nextCheckNanos = Math.min(nextCheckNanos, step.now() + wait);
+      } else {
+        advancePass(step);
+      }
+    }
+  }
+
   private long intervalNanos() {
-    return Math.min(checkIntervalMs, schedule.periodMs() / 2) * MS;
+    return Math.min(checkIntervalMs, schedule.deadline().retryMs()) * MS;
   }
 
   private void configure(CompactionSettings settings, ReplicaStep step) {
@@ -185,7 +210,9 @@ public final class ReplicaCompactor {
   public long nextDeadline() {
     return schedule == null
         ? Long.MAX_VALUE
-        : Math.min(nextCheckNanos, pass == null ? Long.MAX_VALUE : pass.nextDeadline());
+        : Math.min(
+            nextCheckNanos,
+            pass == null || hasYielded && !pass.isParked() ? Long.MAX_VALUE : pass.nextDeadline());
   }
 
   public void request(long token, ReplicaStep step) {
@@ -206,12 +233,21 @@ public final class ReplicaCompactor {
     if (schedule == null) {
       return;
     }
+    knowsTime = check.wallClockMs() > 0;
     clockDifference = check.wallClockMs() - step.now() / MS;
     needsSpace =
         check.disk().nearlyFull() || check.disk().freeBytes() < 2 * writer.log().liveBytes();
     LogObservation observation = observe(step);
     if (observation.now() < schedule.restEndsAt()) {
       nextCheckNanos = Math.min(nextCheckNanos, schedule.restEndsAt() * MS);
+    }
+    if (pass == null && !writer.hasCleanerEvent() && schedule.deadline().isMissing(observation)) {
+      writer.write(
+          new LogEvent.CleaningRecorded(
+              observation.log().cleaning().pass(),
+              observation.history().scan(),
+              schedule.deadline().started(observation)),
+          step);
     }
     catchUps.look(followers, view.state().isr(), observation.now());
     boolean due =
@@ -236,7 +272,11 @@ public final class ReplicaCompactor {
     LogState log = writer.log();
     long now = step.now() / MS;
     return new LogObservation(
-        log, Math.min(limit(), stableOffset()), noLagBytes, now, now + clockDifference);
+        log,
+        Math.min(limit(), stableOffset()),
+        noLagBytes,
+        now,
+        knowsTime ? now + clockDifference : 0);
   }
 
   private boolean isUrgent() {
@@ -255,6 +295,11 @@ public final class ReplicaCompactor {
   private String obstacle(LogObservation observation, ReplicaInput.Disk disk, ReplicaStep step) {
     if (highWatermark < observation.log().cleaning().highWatermark()) {
       String reason = "the replica is still catching up with its leader";
+      fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, reason, step);
+      return reason;
+    }
+    if (view.topic().internal() && limit < 0) {
+      String reason = "the node has not loaded the journal or the state machines of this partition";
       fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, reason, step);
       return reason;
     }
@@ -280,7 +325,10 @@ public final class ReplicaCompactor {
     boolean inSync = view.state().isr().containsAll(view.state().replicas());
 
     boolean waitsForDown =
-        schedule.mayWait(observation) && observation.now() - dueSince < OUT_OF_SYNC_WAIT_MS;
+        schedule.mayWait(observation)
+            && (observation.now() - dueSince < OUT_OF_SYNC_WAIT_MS
+                || schedule.deadline().isDue(observation)
+                    && !schedule.isDueForSpace(observation, disk));
     boolean mayWait = !needsSpace && (waitsForDown || catchUps.isAnyAdvancing(observation.now()));
     return !inSync && mayWait ? "a replica is out of sync" : null;
   }
@@ -292,9 +340,10 @@ public final class ReplicaCompactor {
       return "the node is cleaning other partitions";
     }
     passIsRequested = !waiting.isEmpty();
-    boolean erases = passIsRequested || schedule.settings().hasMaxLag();
-    pass = new CleaningPass(writer, schedule, permit.sizes(), salt, erases, isUrgent());
-    pass.start(step);
+    LogObservation observation = observe(step);
+    Purpose purpose = passIsRequested ? Purpose.REQUEST : schedule.purpose(observation);
+    pass = new CleaningPass(writer, schedule, permit.sizes(), salt, purpose, isUrgent());
+    pass.start(observation.wallClockMs(), step);
     return "the pass is still running";
   }
 
@@ -311,6 +360,10 @@ public final class ReplicaCompactor {
   public void persisted(LogEvent event, LogState before, ReplicaStep step) {
     if (pass != null && pass.outcome() == null) {
       pass.persisted(event, before, step);
+    }
+    if (event instanceof LogEvent.CleaningRecorded) {
+      // No pass could start while this event was being written.
+      nextCheckNanos = step.now();
     }
     if (schedule != null
         && (writer.log().endOffset() < before.endOffset()
@@ -374,7 +427,7 @@ public final class ReplicaCompactor {
     CompactionSettings settings = schedule.settings();
     long since = dueSince;
     String reason = obstacle;
-    if (settings.hasMaxLag() && unstableSince < since) {
+    if (settings.hasMaxLag() && unstableSince < Math.min(since, observation.now())) {
       since = unstableSince;
       reason =
           (stable < observation.log().lastStableOffset(highWatermark)
@@ -385,6 +438,14 @@ public final class ReplicaCompactor {
     long allowed =
         settings.hasMaxLag() ? Math.max(1_000, settings.maxLagMs() / 2) : 2 * OUT_OF_SYNC_WAIT_MS;
     long overdue = Math.max(0, observation.now() - Math.min(since, observation.now()) - allowed);
+    overdue = Math.max(overdue, schedule.deadline().overdueMs(observation));
+    if (overdue > 0 && reason == null) {
+      reason =
+          limit() < stable
+              ? "an outbox, or this node's copy of the state, has not read the record at offset %s"
+                  .formatted(limit())
+              : "the last pass could not erase everything, and another one will follow";
+    }
     status =
         new CompactionStatus(
             status.failure(),
@@ -400,6 +461,7 @@ public final class ReplicaCompactor {
   /** Drops the running pass, and lets other replicas of the node clean. */
   public void releaseTurn() {
     awaitsStep |= pass != null && pass.isWorking();
+    hasYielded = false;
     pass = null;
     permit.leave(this);
   }

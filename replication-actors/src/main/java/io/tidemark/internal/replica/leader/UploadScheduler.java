@@ -178,7 +178,7 @@ public final class UploadScheduler {
 
   private ObjectName.Base baseOf(LogState log) {
     return new ObjectName.Base(
-        log.cleaning().highWatermark(), leader.epoch(), log.cleaning().pass());
+        log.cleaning().highWatermark(), leader.epoch(), log.cleaning().history().sweptAt());
   }
 
   /**
@@ -189,7 +189,9 @@ public final class UploadScheduler {
     return archivedOffset() < log.cleaning().highWatermark() && !log.hasRemotePart();
   }
 
-  /** Older values leave the store only after a newer base, so a small log gets one each day. */
+  /**
+   * Older values leave the store only after a newer base, so a rewritten log gets one within a day.
+   */
   private boolean baseIsDue(LogState log) {
     long end = log.cleaning().highWatermark();
     if (end <= Math.max(log.startOffset(), progress.cover().start()) || log.hasRemotePart()) {
@@ -198,8 +200,21 @@ public final class UploadScheduler {
     ObjectName.Base known = progress.cover().base();
     long worthBytes = BYTES_PER_BASE_BYTE * Math.max(log.liveBytes(), settings.objectBytes());
     return lacksBase(log)
-        || (known == null || ObjectName.Base.ORDER.compare(known, baseOf(log)) < 0)
+        || (known == null || wasRewrittenAfter(known, baseOf(log)))
             && (progress.bytesAfterBase() >= worthBytes || msUntilBase() <= 0);
+  }
+
+  /**
+   * A change of leader alone is no reason to upload the log again. But a later sweep up to the same
+   * offset may have erased more. If the times of the two sweeps cannot be compared, because this
+   * log is a copy or the other leader's clock was ahead, the log counts as rewritten.
+   */
+  private boolean wasRewrittenAfter(ObjectName.Base known, ObjectName.Base own) {
+    return ObjectName.Base.ORDER.compare(known, own) < 0
+        && (known.end() < own.end()
+            || known.pass() < own.pass()
+            || own.pass() == 0
+            || known.pass() > progress.wallClockMs());
   }
 
   /** As of the last task. An object from a clock that was far ahead does not delay the base. */

@@ -73,7 +73,7 @@ class CompactionScheduleTest {
             /* minCleanableDirtyRatio= */ 0.5,
             /* minLagMs= */ DAY,
             /* maxLagMs= */ 7 * DAY));
-    partition.write("a=1", "s=1", "a=2");
+    partition.write("a=1", "s=" + "1".repeat(100), "a=2");
     partition.pass(10 * MINUTE);
     RecordBatchBuilder state = CompactedPartition.builder();
     ByteBuffer text = ByteBuffer.wrap(new byte[] {'s'});
@@ -85,7 +85,7 @@ class CompactionScheduleTest {
     partition.pass(MINUTE);
     assertEquals("0:a=1 2:a=2 3:s=s", partition.records(1));
 
-    partition.pass(2 * DAY);
+    partition.pass(6 * DAY);
     assertEquals("2:a=2 3:s=s", partition.records(1));
   }
 
@@ -194,7 +194,7 @@ class CompactionScheduleTest {
     partition.write("k100=");
     long deletion = partition.log(1).sequenceNr();
 
-    partition.pass(MINUTE);
+    partition.pass(3 * MINUTE);
     long passes = partition.status(1).passes();
     partition.pass(60 * MINUTE);
 
@@ -217,7 +217,7 @@ class CompactionScheduleTest {
     partition.scenario.deleteBefore(1, 3);
     partition.scenario.pump();
 
-    partition.pass(MINUTE);
+    partition.pass(3 * MINUTE);
 
     assertThat(partition.log(1).firstLiveSequenceNr()).isGreaterThan(written);
   }

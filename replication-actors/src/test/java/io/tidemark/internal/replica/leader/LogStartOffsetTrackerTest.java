@@ -102,7 +102,7 @@ class LogStartOffsetTrackerTest {
     scenario.produce(A, Acks.ALL, odd.build(0, -1));
     write(5);
 
-    checkRetention(A, WRITTEN_AT + 1_001);
+    checkRetention(A, scenario.wallClockMs() + 1_001);
     scenario.settle();
 
     assertEquals(a.end(), a.start());

@@ -1,0 +1,117 @@
+package io.tidemark.internal.log;
+
+import io.tidemark.internal.log.index.MaxTimestamp;
+import io.tidemark.internal.record.RecordBatch;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * What a replica remembers about its compaction passes in order to schedule the next one. It is
+ * part of the log's state, because a schedule that lived only in memory would begin again at each
+ * restart. Times are in ms since the epoch.
+ *
+ * @param sweptAt when this replica last rewrote its log; 0 if it has not done so since it created
+ *     or copied the log. It increases with each rewrite, even if the clock goes back
+ */
+public record CompactionHistory(Scan scan, ErasureProgress erasure, Backlog backlog, long sweptAt) {
+  static final CompactionHistory NONE =
+      new CompactionHistory(Scan.NONE, ErasureProgress.NONE, Backlog.NONE, 0);
+
+  static final int BYTES = Scan.BYTES + ErasureProgress.BYTES + 3 * Long.BYTES;
+
+  /**
+   * The last search for obsolete records, whether or not the log was rewritten afterwards.
+   *
+   * @param at when it began; 0 if the time was unknown
+   * @param firstDirty the first offset that was not allowed to replace older records
+   * @param appendedBytes the total size of all appends when it began
+   * @param dirtyBytes the size of the scanned records from {@code firstDirty} on
+   * @param withoutSweep the number of scans since the last rewrite
+   */
+  public record Scan(
+      long at, long firstDirty, long appendedBytes, long dirtyBytes, int withoutSweep) {
+    public static final Scan NONE = new Scan(0, 0, 0, 0, 0);
+
+    static final int BYTES = 4 * Long.BYTES + Integer.BYTES;
+
+    void put(ByteBuffer out) {
+      out.putLong(at)
+          .putLong(firstDirty)
+          .putLong(appendedBytes)
+          .putLong(dirtyBytes)
+          .putInt(withoutSweep);
+    }
+
+    static Scan get(ByteBuffer in) {
+      return new Scan(in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getInt());
+    }
+  }
+
+  /**
+   * The records that this replica fetched after they were committed, and that no complete pass has
+   * seen. A replica that was down may find deletions among them whose deadline has already passed.
+   *
+   * @param since the time of the oldest such batch
+   */
+  public record Backlog(long endOffset, long since) {
+    static final Backlog NONE = new Backlog(0, Long.MAX_VALUE);
+  }
+
+  /**
+   * @param appendedAt negative if unknown
+   * @param isBacklog whether the first batch was committed before this replica had it
+   * @param wasErased whether the log had nothing to erase, so that its deadline begins now
+   */
+  CompactionHistory appended(
+      List<RecordBatch> batches, long appendedAt, boolean isBacklog, boolean wasErased) {
+    boolean startsClock = wasErased && !erasure.remains().hasTombstones();
+    if (!isBacklog && !startsClock) {
+      return this;
+    }
+    long endOffset = batches.get(batches.size() - 1).nextOffset();
+    long writtenAt = MaxTimestamp.of(batches.subList(0, 1), appendedAt).agesFrom();
+    long receivedAt = appendedAt < 0 ? writtenAt : appendedAt;
+    return new CompactionHistory(
+        scan,
+        startsClock ? erasure.withSince(Math.max(erasure.since(), receivedAt)) : erasure,
+        isBacklog ? new Backlog(endOffset, Math.min(backlog.since(), writtenAt)) : backlog,
+        sweptAt);
+  }
+
+  CompactionHistory recorded(Scan newScan, ErasureProgress newErasure) {
+    boolean hasSeenBacklog = newErasure.completed().endOffset() >= backlog.endOffset();
+    return new CompactionHistory(
+        newScan, newErasure, hasSeenBacklog ? Backlog.NONE : backlog, sweptAt);
+  }
+
+  /**
+   * Assumes that the application's data was removed from this range. After its own sweep, a replica
+   * records what it really removed, but it may crash before it can do so.
+   */
+  CompactionHistory rewritten(CleanedRange range, long at) {
+    var remains = new ErasureProgress.Remains(range.highWatermark(), range.highWatermark() > 0);
+    return new CompactionHistory(Scan.NONE, erasure.with(remains), backlog, at);
+  }
+
+  CompactionHistory truncatedTo(long endOffset) {
+    return new CompactionHistory(
+        scan.firstDirty() > endOffset ? Scan.NONE : scan,
+        erasure.truncatedTo(endOffset),
+        new Backlog(Math.min(backlog.endOffset(), endOffset), backlog.since()),
+        sweptAt);
+  }
+
+  void put(ByteBuffer out) {
+    scan.put(out);
+    erasure.put(out);
+    out.putLong(backlog.endOffset()).putLong(backlog.since()).putLong(sweptAt);
+  }
+
+  static CompactionHistory get(ByteBuffer in) {
+    return new CompactionHistory(
+        Scan.get(in),
+        ErasureProgress.get(in),
+        new Backlog(in.getLong(), in.getLong()),
+        in.getLong());
+  }
+}

@@ -1,0 +1,70 @@
+package io.tidemark.internal.log;
+
+import java.nio.ByteBuffer;
+
+/**
+ * Records how far a replica has erased deleted and overwritten data from its files. The deadline of
+ * {@code max.compaction.lag.ms} is computed from it. It is stored in the log, so that a restart
+ * neither postpones the deadline nor causes another rewrite. Times are in ms since the epoch.
+ *
+ * @param since all deletions that this replica received before this time have been carried out; 0
+ *     if no such time is known
+ * @param firstDirty the last erasing pass has not applied the deletions from this offset on
+ * @param completed the newest pass whose removed records are in no file any more
+ * @param pending the pass that becomes complete when the log is compacted up to its end. It differs
+ *     from {@code completed} if an open transaction or a missing upload has stopped a pass early
+ * @param remains what earlier deletions have left for a later pass
+ */
+public record ErasureProgress(
+    long since, long firstDirty, Pass completed, Pass pending, Remains remains) {
+  public static final ErasureProgress NONE =
+      new ErasureProgress(0, 0, Pass.NONE, Pass.NONE, new Remains(0, false));
+
+  static final int BYTES = 7 * Long.BYTES + 1;
+
+  /** The log's end offset and the time at the start of a compaction pass. */
+  public record Pass(long endOffset, long at) {
+    static final Pass NONE = new Pass(0, 0);
+  }
+
+  /**
+   * Records that may reveal deleted data, but were still needed when that data was removed.
+   *
+   * @param repliesBelow the replies in client sessions below this offset may quote removed data, so
+   *     they must be erased once they are obsolete
+   * @param hasTombstones whether the log may have tombstones with the application's keys
+   */
+  public record Remains(long repliesBelow, boolean hasTombstones) {}
+
+  public ErasureProgress withSince(long time) {
+    return new ErasureProgress(time, firstDirty, completed, pending, remains);
+  }
+
+  public ErasureProgress with(Remains other) {
+    return new ErasureProgress(since, firstDirty, completed, pending, other);
+  }
+
+  /** Other records will get the offsets from this one on, and no pass has seen those records. */
+  ErasureProgress truncatedTo(long endOffset) {
+    return endOffset >= Math.max(firstDirty, pending.endOffset())
+        ? this
+        : new ErasureProgress(
+            since, Math.min(firstDirty, endOffset), Pass.NONE, Pass.NONE, remains);
+  }
+
+  void put(ByteBuffer out) {
+    out.putLong(since).putLong(firstDirty);
+    out.putLong(completed.endOffset()).putLong(completed.at());
+    out.putLong(pending.endOffset()).putLong(pending.at());
+    out.putLong(remains.repliesBelow()).put((byte) (remains.hasTombstones() ? 1 : 0));
+  }
+
+  static ErasureProgress get(ByteBuffer in) {
+    return new ErasureProgress(
+        in.getLong(),
+        in.getLong(),
+        new Pass(in.getLong(), in.getLong()),
+        new Pass(in.getLong(), in.getLong()),
+        new Remains(in.getLong(), in.get() != 0));
+  }
+}

@@ -1,0 +1,67 @@
+package io.tidemark.internal.log.compaction;
+
+import io.tidemark.internal.record.RecordReader;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Tells the application's data apart from the records that Tidemark writes for itself into the logs
+ * of the journal and of state machines. Tidemark overwrites its own records all the time, so a log
+ * would be rewritten at every erasure deadline if they counted as deleted data.
+ *
+ * <p>Any key that is not listed here counts as data, so a new kind of record is erased in time.
+ */
+enum RecordContent {
+  /** Includes timers, messages and idempotency keys, which contain commands or replies. */
+  DATA,
+  /** The stored replies of a client session, which may quote the application's data. */
+  REPLIES,
+  BOOKKEEPING;
+
+  private static final ByteBuffer SESSION_PREFIX = bytes("\0\0s");
+
+  /** A state machine's ID may have this prefix, too, so only records with an empty value match. */
+  private static final ByteBuffer JOURNAL_OUTBOX_PREFIX = bytes("holds/");
+
+  private static final List<ByteBuffer> BOOKKEEPING_PREFIXES =
+      Stream.of(
+              "\0\0l", // a leader's first record
+              "\0\0v", // the version of the code
+              "\0\0r", // the mapping of revisions
+              "\0w\0", // the monotonic cluster time
+              "\0a\0", // the last accepted message ID
+              "\0h\0") // the compaction limit of a state machine's outbox
+          .map(RecordContent::bytes)
+          .toList();
+
+  static RecordContent of(RecordReader record, boolean isInternal) {
+    if (!isInternal || !record.hasKey()) {
+      return DATA;
+    }
+    ByteBuffer key = record.key();
+    if (startsWith(key, SESSION_PREFIX)) {
+      return record.hasValue() ? REPLIES : BOOKKEEPING;
+    }
+    for (ByteBuffer prefix : BOOKKEEPING_PREFIXES) {
+      if (startsWith(key, prefix)) {
+        return BOOKKEEPING;
+      }
+    }
+    boolean isJournalOutbox =
+        startsWith(key, JOURNAL_OUTBOX_PREFIX)
+            && record.hasValue()
+            && !record.value().hasRemaining();
+    return isJournalOutbox ? BOOKKEEPING : DATA;
+  }
+
+  private static boolean startsWith(ByteBuffer key, ByteBuffer prefix) {
+    int mismatch = key.mismatch(prefix);
+    return mismatch < 0 || mismatch == prefix.remaining();
+  }
+
+  private static ByteBuffer bytes(String text) {
+    return StandardCharsets.UTF_8.encode(text);
+  }
+}

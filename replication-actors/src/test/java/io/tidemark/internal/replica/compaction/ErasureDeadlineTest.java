@@ -1,0 +1,174 @@
+package io.tidemark.internal.replica.compaction;
+
+import static io.tidemark.internal.replica.CompactedPartition.DAY;
+import static io.tidemark.internal.replica.CompactedPartition.TINY;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.replica.CompactedPartition;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Weeks in the life of a log whose deleted data must be erased within seven days. */
+class ErasureDeadlineTest {
+  private static final long HOUR = DAY / 24;
+  private static final String SESSION = "\0\0s1";
+  private static final String BALLAST = "ballast=" + "v".repeat(50_000);
+
+  private final Set<Long> sweeps = new HashSet<>();
+  private CompactedPartition partition;
+  private long limit = Long.MAX_VALUE;
+
+  private static CompactionSettings settings(long minLagMs) {
+    return new CompactionSettings(DAY, 0.5, minLagMs, 7 * DAY);
+  }
+
+  private void given(long minLagMs) {
+    partition = CompactedPartition.internal(settings(minLagMs), TINY);
+    partition.write(BALLAST, "anna=secret");
+    hours(48);
+  }
+
+  private void hours(int count) {
+    for (int hour = 0; hour < count; hour++) {
+      partition.pass(HOUR);
+      sweeps.add(partition.log(1).cleaning().pass());
+    }
+    sweeps.remove(0L);
+  }
+
+  private void restartDaily(int days, IntConsumer eachDay) {
+    for (int day = 0; day < days; day++) {
+      partition.scenario.crash(1);
+      partition.scenario.restart(1);
+      partition.scenario.elect(1, partition.scenario.state().leaderEpoch() + 1, 1);
+      partition.scenario.input(1, new ReplicaInput.LimitCompaction(limit, 0));
+      partition.scenario.settle();
+      eachDay.accept(day);
+      hours(24);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, DAY})
+  void a_log_without_deletions_is_never_rewritten(long minLagMs) {
+    given(minLagMs);
+    restartDaily(
+        28, day -> partition.write("new" + day + "=1", SESSION + "=" + day, "\0w\0=" + day));
+    assertThat(sweeps).isEmpty();
+    assertThat(partition.status(1).overdueMs()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, DAY})
+  void daily_deletions_are_erased_in_time_with_at_most_sixteen_rewrites_in_ten_weeks(
+      long minLagMs) {
+    given(minLagMs);
+    restartDaily(
+        70,
+        day -> {
+          partition.write("k" + day + "=secret", "k" + day + "=");
+          assertThat(partition.records(1)).doesNotContain(":k" + (day - 6) + "=secret");
+        });
+    assertThat(sweeps).hasSizeBetween(10, 16);
+  }
+
+  @Test
+  void a_restart_does_not_even_scan_the_log() {
+    given(0);
+    restartDaily(1, day -> partition.write("new=1"));
+    assertThat(partition.status(1).passes()).isZero();
+  }
+
+  @Test
+  void a_reply_that_outlives_the_deleted_data_is_erased_and_then_the_rewrites_end() {
+    given(0);
+    partition.write(SESSION + "=secret", "anna=");
+    restartDaily(14, day -> {});
+    assertThat(partition.records(1)).doesNotContain("anna").contains("secret");
+
+    restartDaily(7, day -> partition.write(SESSION + "=" + day));
+    assertThat(partition.records(1)).doesNotContain("secret");
+
+    restartDaily(21, day -> partition.write(SESSION + "=" + day));
+    assertThat(sweeps).hasSize(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {-1, 2})
+  void a_deletion_that_is_held_back_becomes_overdue_despite_restarts(long heldAt) {
+    given(0);
+    limit = heldAt;
+    partition.write("anna=");
+    restartDaily(8, day -> {});
+    assertThat(partition.status(1).overdueMs()).isBetween(DAY - HOUR, DAY + HOUR);
+    assertThat(partition.status(1).overdueReason()).contains(heldAt < 0 ? "not loaded" : "outbox");
+
+    limit = Long.MAX_VALUE;
+    restartDaily(1, day -> {});
+    assertThat(partition.records(1)).doesNotContain("secret");
+    assertThat(partition.status(1).overdueMs()).isZero();
+  }
+
+  @Test
+  void an_outbox_that_holds_back_no_deletion_is_not_reported() {
+    given(0);
+    limit = 2;
+    restartDaily(20, day -> partition.write(SESSION + "=" + day));
+    assertThat(partition.status(1).overdueMs()).isZero();
+  }
+
+  private void deleteWhileFollowerIsDown() {
+    partition = new CompactedPartition(settings(0), TINY, 1, 2);
+    partition.scenario.elect(1, 1, 1, 2);
+    partition.scenario.settle();
+    partition.write(BALLAST, "anna=secret");
+    partition.pass(1_000);
+    partition.compact(1);
+    partition.compact(2);
+    partition.scenario.settle();
+    partition.scenario.crash(2);
+    partition.scenario.elect(1, 2, 1);
+    partition.scenario.settle();
+    partition.write("anna=");
+  }
+
+  @Test
+  void a_pass_waits_for_an_absent_replica_until_seven_eighths_of_the_time() {
+    deleteWhileFollowerIsDown();
+    hours(146);
+    assertThat(sweeps).isEmpty();
+    hours(2);
+    assertThat(partition.records(1)).doesNotContain("secret");
+  }
+
+  @Test
+  void a_replica_that_fetches_a_deletion_late_keeps_the_original_deadline() {
+    deleteWhileFollowerIsDown();
+    hours(4 * 24);
+    partition.scenario.restart(2);
+    partition.runUntil(() -> partition.log(2).endOffset() == 3);
+    hours(3 * 24);
+    assertThat(partition.records(2)).doesNotContain("secret");
+  }
+
+  @Test
+  void a_sweep_that_stops_at_an_open_transaction_neither_moves_the_deadline_nor_is_repeated() {
+    partition = new CompactedPartition(settings(0), TINY, 1);
+    partition.store(
+        1,
+        0,
+        CompactedPartition.builder("anna=secret", "anna=").build(0, -1),
+        CompactedPartition.inTransaction(7, 0, "b=1"));
+    partition.scenario.elect(1, 1, 1);
+    hours(2);
+    restartDaily(3, day -> {});
+    assertThat(sweeps).hasSize(1);
+    assertThat(partition.status(1).overdueReason()).contains("transaction is open");
+  }
+}
