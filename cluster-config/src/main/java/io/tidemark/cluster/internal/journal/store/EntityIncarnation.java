@@ -58,7 +58,8 @@ public final class EntityIncarnation {
       EventStore store, long snapshot, Optional<EntityHeads> known) {
     EntityStream events = store.stream(persistenceId, since);
     return known
-        .map(heads -> CompletableFuture.completedStage(heads.recoveryOf(StreamId.Kind.EVENTS)))
+        .<CompletionStage<JournalCommand.Result>>map(
+            heads -> CompletableFuture.completedFuture(heads.recoveryOf(StreamId.Kind.EVENTS)))
         .orElseGet(events::recover)
         .thenCompose(
             recovered -> {
