@@ -2,11 +2,13 @@ package io.tidemark.entities.internal.journal;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
+import akka.dispatch.Futures;
 import akka.persistence.SelectedSnapshot;
 import akka.persistence.SnapshotMetadata;
 import akka.persistence.SnapshotSelectionCriteria;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.internal.journal.EntityHeads;
+import io.tidemark.cluster.internal.AutoStartPolicy;
 import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotRange;
 import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
 import io.tidemark.internal.dispatch.PerEntitySequencer;
@@ -24,16 +26,36 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
 
   private final ActorSystem<?> system = Adapter.toTyped(context().system());
   private final PerEntitySequencer order = new PerEntitySequencer();
+
+  /**
+   * Null if a unit test has replaced only the default journal, as EventSourcedBehaviorTestKit does.
+   * The plugin then acts like Akka without a snapshot store, instead of starting a node.
+   */
   private final JournalStores stores;
+
   private final PayloadSerialization payloads = new PayloadSerialization(system);
 
   public SnapshotPlugin(Config settings, String pluginId) {
-    stores = JournalStores.of(system, pluginId);
+    Config config = system.settings().config();
+    boolean isUnitTest =
+        AutoStartPolicy.hasTestJournal(config)
+            && config.getString("akka.persistence.snapshot-store.plugin").equals(pluginId);
+    stores = isUnitTest ? null : JournalStores.of(system, pluginId);
+  }
+
+  private static Future<Void> refuseInUnitTest() {
+    return Futures.failed(
+        new IllegalStateException(
+            "Tidemark stores no snapshots while the default journal is in memory. Set"
+                + " akka.persistence.snapshot-store.plugin to a snapshot store for tests"));
   }
 
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String persistenceId, SnapshotSelectionCriteria criteria) {
+    if (stores == null) {
+      return Futures.successful(Optional.empty());
+    }
     RecoveryAttempt recovery = RecoveryPermitsMailbox.recoveryOf(system, sender());
     recovery.loadsSnapshot(
         () ->
@@ -70,6 +92,9 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
 
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object state) {
+    if (stores == null) {
+      return refuseInUnitTest();
+    }
     String id = metadata.persistenceId();
     long since = stores.since(sender(), id);
     return FutureConverters.asScala(
@@ -104,6 +129,9 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
   }
 
   private Future<Void> delete(String persistenceId, SnapshotRange range) {
+    if (stores == null) {
+      return refuseInUnitTest();
+    }
     long since = stores.since(sender(), persistenceId);
     return FutureConverters.asScala(
         stores.call(

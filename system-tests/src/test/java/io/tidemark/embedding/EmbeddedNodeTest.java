@@ -1,0 +1,178 @@
+package io.tidemark.embedding;
+
+import static io.tidemark.embedding.HostApplication.config;
+import static io.tidemark.embedding.HostApplication.member;
+import static io.tidemark.embedding.HostApplication.node;
+import static io.tidemark.embedding.HostApplication.result;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Props;
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.typed.ActorSystem;
+import akka.cluster.Cluster;
+import akka.pattern.Patterns;
+import akka.persistence.AbstractPersistentActor;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.FreePorts;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
+
+/** How a node starts and stops in an application that has only added the includes. */
+class EmbeddedNodeTest {
+  private static final String NO_SEEDS = "akka.cluster.seed-nodes = []\n";
+
+  @TempDir private Path directory;
+  private final List<ActorSystem<Void>> systems = new ArrayList<>();
+
+  private static final class Diary extends AbstractPersistentActor {
+    @Override
+    public String persistenceId() {
+      return "diary";
+    }
+
+    @Override
+    public Receive createReceiveRecover() {
+      return receiveBuilder().build();
+    }
+
+    @Override
+    public Receive createReceive() {
+      return receiveBuilder()
+          .match(String.class, entry -> persist(entry, stored -> sender().tell(stored, self())))
+          .build();
+    }
+  }
+
+  private ActorSystem<Void> start(String settings) {
+    ActorSystem<Void> system = HostApplication.start(settings);
+    systems.add(system);
+    return system;
+  }
+
+  private String singleNode() {
+    return node(0, List.of(0), directory) + NO_SEEDS;
+  }
+
+  private static void assertPersists(ActorSystem<?> system) {
+    var diary =
+        ((ExtendedActorSystem) system.classicSystem())
+            .systemActorOf(Props.create(Diary.class, Diary::new), "diary");
+    assertThat(result(Patterns.ask(diary, "entry", Duration.ofSeconds(90)))).isEqualTo("entry");
+  }
+
+  @AfterEach
+  void stopTogether() {
+    systems.forEach(ActorSystem::terminate);
+    systems.forEach(it -> result(it.getWhenTerminated()));
+  }
+
+  @Test
+  void a_node_on_port_0_starts_with_its_system_and_is_ready_only_after_joining() {
+    ActorSystem<Void> system = start(singleNode());
+    assertThat(directory).isNotEmptyDirectory();
+
+    Tidemark node = Tidemark.get(system);
+    result(node.client().createTopic("orders", 1, 1, Map.of()));
+    assertThat(node.isReady()).isFalse();
+
+    Cluster.get(system).join(system.address());
+    result(node.whenReady());
+    assertPersists(system);
+  }
+
+  @Test
+  void the_start_fails_with_the_line_to_add_if_the_application_drops_the_role() {
+    String settings = singleNode() + "akka.cluster.roles = [backend]\n";
+    String line = "akka.cluster.roles += tidemark";
+
+    assertThatThrownBy(() -> start(settings)).hasMessageEndingWith(line);
+    Tidemark.checkSettings(config(settings + line));
+  }
+
+  @Test
+  void an_actor_test_kit_starts_no_node() {
+    ActorTestKit.create(config(singleNode())).shutdownTestKit();
+
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"akka.persistence.journal.inmem", "akka.persistence.testkit.journal"})
+  void a_unit_test_that_replaces_only_the_journal_persists_without_a_node(String journal) {
+    String standIn = "akka.persistence.testkit.journal = ${akka.persistence.journal.inmem}\n";
+
+    assertPersists(start(singleNode() + standIn + "akka.persistence.journal.plugin = " + journal));
+
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "akka.cluster.sbr.SplitBrainResolverProvider"})
+  @Tag("long")
+  void replicas_run_beside_an_older_member_without_tidemark(String downingProvider) {
+    List<Integer> ports = FreePorts.find(2);
+    int older = ports.get(0);
+    String own =
+        """
+        akka.cluster.downing-provider-class = "%s"
+        akka.cluster.sharding { role = backend, coordinator-singleton-role-override = off }
+        akka.coordinated-shutdown.run-by-actor-system-terminate = off
+        """
+            .formatted(downingProvider);
+    start(member(older, older) + own);
+
+    assertPersists(
+        start(node(0, ports.subList(1, 2), directory) + member(ports.get(1), older) + own));
+  }
+
+  /** A stop that waits for the shard coordinator's successor ends with a warning, too. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  @Tag("long")
+  void a_healthy_start_and_stop_log_no_warning(int nodes) {
+    var log = new ListAppender<ILoggingEvent>();
+    log.list = new CopyOnWriteArrayList<>();
+    log.start();
+    Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+    Logger ofActorSystem = (Logger) LoggerFactory.getLogger("akka");
+    Level usual = ofActorSystem.getLevel();
+    ofActorSystem.setLevel(Level.WARN);
+    root.addAppender(log);
+    try {
+      List<Integer> ports = FreePorts.find(nodes);
+      for (int index = 0; index < nodes; index++) {
+        start(node(index, ports, directory));
+      }
+      assertPersists(systems.get(0));
+      systems.forEach(it -> result(Tidemark.get(it).whenReady()));
+      stopTogether();
+    } finally {
+      root.detachAppender(log);
+      ofActorSystem.setLevel(usual);
+    }
+
+    assertThat(log.list)
+        .filteredOn(it -> it.getLevel().isGreaterOrEqual(Level.WARN))
+        .map(ILoggingEvent::getFormattedMessage)
+        // Every Akka cluster logs this for a peer that has not started yet, or has just stopped.
+        .filteredOn(it -> !it.matches("\\[outbound connection to .*StreamTcpException.*"))
+        .isEmpty();
+  }
+}
