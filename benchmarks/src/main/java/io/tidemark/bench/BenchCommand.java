@@ -20,6 +20,7 @@ import io.tidemark.bench.topics.IdleClusterCommand;
 import io.tidemark.bench.topics.LatencyCommand;
 import io.tidemark.bench.topics.PartitionScaleCommand;
 import io.tidemark.bench.topics.ReadBacklogCommand;
+import io.tidemark.bench.topics.RemotingCommand;
 import io.tidemark.bench.topics.ThroughputCommand;
 import io.tidemark.bench.topics.TransactionsCommand;
 import io.tidemark.internal.cli.Subcommand;
@@ -63,6 +64,7 @@ import picocli.CommandLine.Command;
       BackupBenchCommand.class,
       FeatureCostCommand.class,
       IdleClusterCommand.class,
+      RemotingCommand.class,
       BusyClusterCommand.class,
       BudgetCommand.class,
       PartitionScaleCommand.class

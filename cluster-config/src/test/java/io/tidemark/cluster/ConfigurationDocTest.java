@@ -36,7 +36,7 @@ class ConfigurationDocTest {
           "management/src/main/resources/reference.conf");
 
   /** The headings of the parts on these files. */
-  private static final String NODE = "### tidemark-node.conf";
+  private static final String NODE = "### tidemark-standalone.conf";
 
   private static final String CLIENT = "### tidemark-client.conf";
 
@@ -116,7 +116,8 @@ class ConfigurationDocTest {
   void every_setting_of_the_command_line_s_nodes_and_clients_is_described_with_its_value()
       throws IOException {
     assertSame(
-        defined("cluster-config/src/main/resources/tidemark-node.conf"), documented(NODE, CLIENT));
+        defined("cluster-config/src/main/resources/tidemark-standalone.conf"),
+        documented(NODE, CLIENT));
     assertSame(
         defined("cluster-config/src/main/resources/tidemark-client.conf"),
         documented(CLIENT, ENTITIES));

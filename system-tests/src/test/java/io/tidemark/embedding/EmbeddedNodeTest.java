@@ -7,6 +7,8 @@ import static io.tidemark.embedding.HostApplication.result;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import akka.Done;
+import akka.actor.CoordinatedShutdown;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Props;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
@@ -25,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -142,6 +145,38 @@ class EmbeddedNodeTest {
         start(node(0, ports.subList(1, 2), directory) + member(ports.get(1), older) + own));
   }
 
+  /** The coordinator keeps the crashed node's shard region for as long as that node is a member. */
+  @Test
+  @Tag("long")
+  void replicas_stop_without_waiting_for_a_crashed_node() {
+    List<Integer> ports = FreePorts.find(3);
+    String patient =
+        """
+        akka.coordinated-shutdown.run-by-actor-system-terminate = off
+        akka.coordinated-shutdown.phases.cluster-sharding-shutdown-region.timeout = 1 h
+        akka.cluster.split-brain-resolver.stable-after = 1 h
+        """;
+    for (int index = 0; index < ports.size(); index++) {
+      start(node(index, ports, directory) + patient);
+    }
+    systems.forEach(it -> result(Tidemark.get(it).whenReady()));
+    assertPersists(systems.get(1));
+    result(Tidemark.get(systems.get(2)).stop());
+
+    var shutdown = CoordinatedShutdown.get(systems.get(1));
+    var replicasStopped = new CompletableFuture<Done>();
+    shutdown.addTask(
+        CoordinatedShutdown.PhaseClusterLeave(),
+        "report",
+        () -> {
+          replicasStopped.complete(Done.getInstance());
+          return replicasStopped;
+        });
+    shutdown.runAll(CoordinatedShutdown.jvmExitReason());
+
+    result(replicasStopped);
+  }
+
   /** A stop that waits for the shard coordinator's successor ends with a warning, too. */
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
@@ -171,6 +206,8 @@ class EmbeddedNodeTest {
     assertThat(log.list)
         .filteredOn(it -> it.getLevel().isGreaterOrEqual(Level.WARN))
         .map(ILoggingEvent::getFormattedMessage)
+        // The multi-node test kit on this module's class path has an older version.
+        .filteredOn(it -> !it.contains("multi-node-testkit"))
         // Every Akka cluster logs this for a peer that has not started yet, or has just stopped.
         .filteredOn(it -> !it.matches("\\[outbound connection to .*StreamTcpException.*"))
         .isEmpty();

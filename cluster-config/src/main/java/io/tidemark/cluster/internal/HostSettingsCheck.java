@@ -19,6 +19,9 @@ public final class HostSettingsCheck {
   /** For Akka's socket buffers, and the JDK's copies of Tidemark's heap buffers. */
   private static final long OTHER_DIRECT_BYTES = 3 << 20;
 
+  /** The releases that either edition is tested with. Their numbers do not overlap. */
+  private static final String TESTED_VERSIONS = "2\\.8\\.5|1\\..*|2\\.0\\..*";
+
   private HostSettingsCheck() {}
 
   /**
@@ -74,6 +77,12 @@ public final class HostSettingsCheck {
       warnings.add(
           "akka.remote.artery.large-message-destinations lacks Tidemark's paths, so records can"
               + " delay other messages. Add your own paths with += instead of replacing the list");
+    }
+    String version = config.getString("akka.version");
+    if (!version.matches(TESTED_VERSIONS)) {
+      warnings.add(
+          "akka.version is %s, but Tidemark uses internal classes of Akka and was not tested with this release. Import tidemark-bom to get a tested one"
+              .formatted(version));
     }
     return warnings;
   }

@@ -236,7 +236,7 @@ public final class Node implements Extension {
             () ->
                 new ControlledShutdown(system, actor, settings.brokerId())
                     .run(this::isLastOfVoters)
-                    .whenComplete((done, failure) -> replicas.stopStarting()));
+                    .whenComplete((done, failure) -> replicas.stop()));
     replicas.whenStartable().thenRun(this::reportReady);
     lifecycleLogger.startWaitsFor(this::awaitedForStart);
   }

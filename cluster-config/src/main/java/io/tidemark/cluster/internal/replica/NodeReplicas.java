@@ -158,9 +158,13 @@ public final class NodeReplicas {
     }
   }
 
-  /** Call it after the handover: the shard region cannot stop while messages wait in it. */
-  public void stopStarting() {
+  /** Stops the replicas after the handover. The next phase of Akka's shutdown waits for them. */
+  public void stop() {
+    ReplicaSharding started = shards;
     shards = null;
+    if (started != null) {
+      started.stop();
+    }
   }
 
   /** Starts sharding, and returns the behavior of this node's member of the quorum. */

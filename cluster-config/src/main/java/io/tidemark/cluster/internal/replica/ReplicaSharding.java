@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.replica;
 
+import akka.actor.PoisonPill;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
@@ -138,6 +139,14 @@ public final class ReplicaSharding {
     } else if (early.size() < MAX_EARLY_MESSAGES) {
       early.add(envelope);
     }
+  }
+
+  /**
+   * Stops the region and its replicas without Akka's handoff. A handoff waits for all other
+   * regions, even on crashed nodes, although none of them ever sends to this node's shard.
+   */
+  void stop() {
+    Adapter.toClassic(region).tell(PoisonPill.getInstance(), akka.actor.ActorRef.noSender());
   }
 
   /** The partitions among these persistence ids that have a replica of this broker. */

@@ -1,0 +1,120 @@
+package io.tidemark.bench.topics;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.typesafe.config.ConfigUtil;
+import io.tidemark.bench.harness.MeasurementWindow;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Measures what an embedded node costs the remote messages of the application around it. */
+@Command(
+    name = "remoting",
+    description =
+        "Compares an application's own remote messages with and without tidemark-node.conf, in five pairs.")
+public final class RemotingCommand implements Callable<Integer> {
+  private static final int PAIRS = 5;
+
+  /** Akka would begin to compress headers only after a minute, which is longer than the warmup. */
+  private static final String PLAIN =
+      """
+      akka.actor.provider = cluster
+      akka.loglevel = ERROR
+      akka.cluster.seed-nodes = ["akka://host@127.0.0.1:%s"]
+      akka.remote.artery {
+        canonical { hostname = "127.0.0.1", port = %s }
+        bind.bind-timeout = 30 s
+        advanced.compression.actor-refs.advertisement-interval = 5 s
+        advanced.compression.manifests.advertisement-interval = 5 s
+      }
+      """;
+
+  private static final String NODE =
+      """
+      include required(classpath("tidemark-node.conf"))
+      tidemark { controller.voters = ["127.0.0.1:%s"], broker.id = %s, storage.directory = %s }
+      """;
+
+  @Option(names = "--warmup", description = "Seconds for each cluster (default: ${DEFAULT-VALUE}).")
+  private int warmup = 30;
+
+  @Option(names = "--seconds", description = "Of each measurement (default: ${DEFAULT-VALUE}).")
+  private int seconds = 6;
+
+  private record Result(double roundTrips, int threads) {}
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    try (NodeProcesses plain = newCluster();
+        NodeProcesses embedded = newCluster()) {
+      start(plain, false);
+      start(embedded, true);
+      measure(plain, warmup);
+      measure(embedded, warmup);
+      double[] ratios = new double[PAIRS];
+      for (int pair = 0; pair < PAIRS; pair++) {
+        Result without = measure(plain, seconds);
+        Result with = measure(embedded, seconds);
+        ratios[pair] = with.roundTrips() / without.roundTrips();
+        System.out.printf(
+            Locale.ROOT,
+            "round trips a second: plain %.0f (%d threads), with Tidemark %.0f (%d threads), ratio %.2f%n",
+            without.roundTrips(),
+            without.threads(),
+            with.roundTrips(),
+            with.threads(),
+            ratios[pair]);
+      }
+      System.out.printf(Locale.ROOT, "median ratio %.2f%n", MeasurementWindow.median(ratios));
+      plain.discard();
+      embedded.discard();
+    }
+    return 0;
+  }
+
+  private static NodeProcesses newCluster() throws IOException {
+    return new NodeProcesses(
+        Files.createTempDirectory("tidemark-remoting"),
+        2,
+        new NodeProcesses.Launch(RemotingHost.class, id -> List.of("-Xms512m", "-Xmx512m")));
+  }
+
+  private static void start(NodeProcesses nodes, boolean withTidemark) throws IOException {
+    int seed = nodes.arteryPortOf(1);
+    for (int id = 1; id <= 2; id++) {
+      String directory = ConfigUtil.quoteString(nodes.dataOf(id).toString());
+      String node = withTidemark ? NODE.formatted(seed, id, directory) : "";
+      nodes.start(id, List.of(node + PLAIN.formatted(seed, nodes.arteryPortOf(id))));
+    }
+  }
+
+  private static Result measure(NodeProcesses nodes, int seconds)
+      throws IOException, InterruptedException {
+    int earlier = results(nodes.logOf(2)).size();
+    Process sender = nodes.process(2);
+    sender.outputWriter(UTF_8).append(seconds + "\n").flush();
+    sender.waitFor(seconds, TimeUnit.SECONDS);
+    while (results(nodes.logOf(2)).size() == earlier) {
+      if (sender.waitFor(100, TimeUnit.MILLISECONDS)) {
+        throw new IllegalStateException("The sender has exited. See " + nodes.logOf(2));
+      }
+    }
+    return results(nodes.logOf(2)).get(earlier);
+  }
+
+  private static List<Result> results(Path log) throws IOException {
+    return Files.readAllLines(log).stream()
+        .filter(line -> line.startsWith(RemotingHost.RESULT))
+        .map(line -> line.split(" ", -1))
+        .map(words -> new Result(Double.parseDouble(words[1]), Integer.parseInt(words[2])))
+        .toList();
+  }
+}

@@ -1,0 +1,45 @@
+package io.tidemark.cluster.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class HostSettingsCheckTest {
+  private static Config included(String settings) {
+    return ConfigFactory.parseString(settings).withFallback(ConfigFactory.load("tidemark-node"));
+  }
+
+  @Test
+  void a_missing_include_is_reported_with_the_line_to_add() {
+    assertThatThrownBy(() -> HostSettingsCheck.check(ConfigFactory.load()))
+        .hasMessageEndingWith("include required(classpath(\"tidemark-node.conf\"))");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "akka.cluster.downing-provider-class, '\"\"'",
+    "akka.remote.artery.large-message-destinations, [/user/images]",
+    "akka.version, 0.9.1"
+  })
+  void a_risky_choice_of_the_application_causes_one_warning(String path, String value) {
+    assertThat(HostSettingsCheck.warnings(included(path + " = " + value)))
+        .singleElement()
+        .asString()
+        .startsWith(path);
+  }
+
+  @Test
+  void ten_megabytes_of_direct_memory_are_enough_for_three_voters_but_not_for_five() {
+    Config three = included("tidemark.controller.voters = [a, b, c]");
+    Config five = included("tidemark.controller.voters = [a, b, c, d, e]");
+
+    HostSettingsCheck.checkDirectMemory(three, 10 << 20);
+    assertThatThrownBy(() -> HostSettingsCheck.checkDirectMemory(five, 10 << 20))
+        .hasMessageContaining("-XX:MaxDirectMemorySize=16M");
+  }
+}

@@ -1,0 +1,163 @@
+package io.tidemark.entities;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Keeps the list of what Tidemark changes in Akka, and of the internals that it uses, complete. */
+class HostChangesTest {
+  private static final Path PAGE = Path.of("../docs/reference/akka-changes.md");
+  private static final String PREFIX = akka.Done.class.getPackageName() + ".";
+
+  /** Any release of Akka may change these types. Remove entries when you can, but never add one. */
+  private static final String INTERNAL_TYPES =
+      """
+      actor.ActorCell
+      actor.ActorRefWithCell
+      actor.ActorSelectionMessage
+      actor.Deployer
+      actor.RepointableActorRef
+      actor.typed.internal.BehaviorImpl
+      actor.typed.internal.Supervisor
+      cluster.InternalClusterAction
+      cluster.Reachability
+      cluster.sharding.ClusterShardingGuardian
+      cluster.sharding.Shard
+      cluster.sharding.ShardCoordinator.Internal
+      cluster.sharding.ShardCoordinator.RebalanceWorker
+      cluster.sharding.ShardRegion
+      cluster.singleton.ClusterSingletonManager.Internal
+      persistence.JournalProtocol
+      persistence.NonPersistentRepr
+      persistence.PersistentEnvelope
+      persistence.PersistentImpl
+      persistence.RecoveryPermitter
+      persistence.SnapshotProtocol
+      persistence.journal.NoopWriteEventAdapter
+      remote.PriorityMessage
+      remote.RemoteActorRefProvider
+      remote.RemoteTransport
+      remote.artery.ArteryTransport
+      """;
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "tidemark-node.conf",
+        "tidemark-journal.conf",
+        "entity-failover.conf",
+        "tidemark-tls.conf",
+        "tidemark-logging.conf"
+      })
+  void the_page_lists_exactly_the_settings_of_an_include(String include) throws IOException {
+    String section = Files.readString(PAGE).split("\n## " + include, -1)[1].split("\n## ", -1)[0];
+    List<String> listed =
+        matches("(?m)^\\| ([^|]*)", section).flatMap(cell -> matches("`([^`]+)`", cell)).toList();
+
+    assertThat(listed)
+        .containsExactlyInAnyOrderElementsOf(foreignSettings(mainFiles(include).get(0)));
+  }
+
+  @Test
+  void the_jars_alone_add_only_serializers_for_their_own_classes() throws IOException {
+    assertThat(mainFiles("reference.conf"))
+        .flatMap(HostChangesTest::foreignSettings)
+        .isNotEmpty()
+        .allMatch(
+            path ->
+                path.startsWith("akka.actor.serializers.tidemark-")
+                    || path.startsWith("akka.actor.serialization-bindings.\"io.tidemark."));
+  }
+
+  @Test
+  void no_further_internal_type_is_used() throws IOException, ReflectiveOperationException {
+    assumeTrue(!PREFIX.contains("apache"), "The generated edition has other access modifiers");
+    Set<String> used = new TreeSet<>();
+    for (Path file : mainFiles(".java")) {
+      String source = Files.readString(file);
+      for (String name :
+          matches("\\b" + PREFIX + "([a-z0-9.]*\\.[A-Z][\\w$.]*)", source).toList()) {
+        used.add(name.replace('$', '.'));
+        String simple = Pattern.quote(name.substring(name.lastIndexOf('.') + 1));
+        matches(simple + "(\\.[A-Z]\\w*)", source).forEach(nested -> used.add(name + nested));
+      }
+    }
+    Set<String> internal = new TreeSet<>();
+    for (String name : used) {
+      // Report the outermost type that is internal.
+      for (var type = Pattern.compile("\\.[A-Z]\\w*").matcher(name); type.find(); ) {
+        if (isInternal(PREFIX + name.substring(0, type.end()))) {
+          internal.add(name.substring(0, type.end()));
+          break;
+        }
+      }
+    }
+
+    assertThat(internal).containsExactlyInAnyOrderElementsOf(INTERNAL_TYPES.lines().toList());
+  }
+
+  /** Scala compiles a package-private type to a public class, so only its reflection can tell. */
+  private static boolean isInternal(String name) throws ReflectiveOperationException {
+    Object universe =
+        Class.forName("scala.reflect.runtime.package").getMethod("universe").invoke(null);
+    Object mirror = call(universe, "rootMirror");
+    for (String kind : List.of("staticClass", "staticModule")) {
+      Object symbol;
+      try {
+        symbol = mirror.getClass().getMethod(kind, String.class).invoke(mirror, name);
+      } catch (InvocationTargetException notOfThisKind) {
+        continue;
+      }
+      call(symbol, "info");
+      if (call(symbol, "exists").equals(true)) {
+        return call(symbol, "isPublic").equals(false)
+            || (name + call(symbol, "annotations")).matches(".*\\.[Ii]nternal.*");
+      }
+    }
+    return name.matches(".*\\.[Ii]nternal.*");
+  }
+
+  private static Object call(Object target, String method) throws ReflectiveOperationException {
+    return target.getClass().getMethod(method).invoke(target);
+  }
+
+  private static List<String> foreignSettings(Path file) {
+    return ConfigFactory.parseFile(file.toFile()).entrySet().stream()
+        .map(Map.Entry::getKey)
+        .filter(path -> !path.startsWith("tidemark"))
+        .toList();
+  }
+
+  private static Stream<String> matches(String regex, String text) {
+    return Pattern.compile(regex).matcher(text).results().map(it -> it.group(1));
+  }
+
+  private static List<Path> mainFiles(String suffix) throws IOException {
+    List<Path> found = new ArrayList<>();
+    try (var modules = Files.newDirectoryStream(Path.of(".."))) {
+      for (Path module : modules) {
+        if (!module.endsWith("benchmarks") && Files.exists(module.resolve("src/main"))) {
+          try (Stream<Path> files = Files.walk(module.resolve("src/main"))) {
+            files.filter(it -> it.toString().endsWith(suffix)).forEach(found::add);
+          }
+        }
+      }
+    }
+    return found;
+  }
+}
