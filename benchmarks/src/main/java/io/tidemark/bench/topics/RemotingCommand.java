@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.typesafe.config.ConfigUtil;
 import io.tidemark.bench.harness.MeasurementWindow;
+import io.tidemark.internal.cli.local.TemporaryDirectories;
 import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,8 +54,9 @@ public final class RemotingCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    try (NodeProcesses plain = newCluster();
-        NodeProcesses embedded = newCluster()) {
+    Path directory = Files.createTempDirectory("tidemark-remoting");
+    try (NodeProcesses plain = newCluster(directory.resolve("plain"));
+        NodeProcesses embedded = newCluster(directory.resolve("embedded"))) {
       start(plain, false);
       start(embedded, true);
       measure(plain, warmup);
@@ -77,12 +79,13 @@ public final class RemotingCommand implements Callable<Integer> {
       plain.discard();
       embedded.discard();
     }
+    TemporaryDirectories.delete(directory);
     return 0;
   }
 
-  private static NodeProcesses newCluster() throws IOException {
+  private static NodeProcesses newCluster(Path directory) {
     return new NodeProcesses(
-        Files.createTempDirectory("tidemark-remoting"),
+        directory,
         2,
         new NodeProcesses.Launch(RemotingHost.class, id -> List.of("-Xms512m", "-Xmx512m")));
   }
