@@ -124,6 +124,11 @@ public final class ApplicationNodes {
             "The test kit sets " + setting + " for each node; remove it from withSettings");
       }
     }
+    if (given.hasPath("akka.library-extensions")) {
+      throw new IllegalArgumentException(
+          "withSettings cannot add to akka.library-extensions, because it becomes system properties,"
+              + " which would replace Akka's own list. Move Tidemark's includes to application.conf");
+    }
     // The node takes an unknown system property for somebody else's, and would hide a typing error.
     SettingNameValidator.check(given);
     List<String> options = new ArrayList<>(faults(id).jvmOptions());
