@@ -29,7 +29,7 @@ public final class RemotingCommand implements Callable<Integer> {
       """
       akka.actor.provider = cluster
       akka.loglevel = ERROR
-      akka.cluster.seed-nodes = ["akka://host@127.0.0.1:%s"]
+      seed-port = %s
       akka.remote.artery {
         canonical { hostname = "127.0.0.1", port = %s }
         bind.bind-timeout = 30 s

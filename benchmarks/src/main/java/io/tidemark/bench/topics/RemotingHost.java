@@ -5,12 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import akka.actor.AbstractActor;
 import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
+import akka.actor.Address;
 import akka.actor.Props;
 import akka.cluster.Cluster;
 import akka.pattern.Patterns;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
+import java.util.List;
 import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -58,10 +60,13 @@ public final class RemotingHost {
   private static void run(Config config) throws InterruptedException {
     ActorSystem system = ActorSystem.create("host", config);
     ActorRef local = system.actorOf(Props.create(Echo.class, Echo::new), "echo");
+    String protocol = Cluster.get(system).selfAddress().protocol();
+    Address seed = new Address(protocol, system.name(), "127.0.0.1", config.getInt("seed-port"));
+    Cluster.get(system).joinSeedNodes(List.of(seed));
     CompletableFuture<Void> joined = new CompletableFuture<>();
     Cluster.get(system).registerOnMemberUp((Runnable) () -> joined.complete(null));
     joined.orTimeout(2, TimeUnit.MINUTES).join();
-    String path = config.getStringList("akka.cluster.seed-nodes").get(0) + "/user/echo";
+    String path = seed + "/user/echo";
     Duration second = Duration.ofSeconds(1);
     ActorRef remote =
         Patterns.retry(() -> system.actorSelection(path).resolveOne(second), 60, second, system)

@@ -30,7 +30,7 @@ public final class AutoStartPolicy {
   }
 
   private static Optional<String> signOfUnitTest(Config config) {
-    if (!HostSettingsCheck.isClustered(config)) {
+    if (!isClustered(config)) {
       return Optional.of("akka.actor.provider is not cluster");
     }
     if (hasTestJournal(config) || isTestPlugin(config, "akka.persistence.state.plugin")) {
@@ -47,6 +47,11 @@ public final class AutoStartPolicy {
   /** Returns whether the default journal is Akka's in-memory journal or PersistenceTestKit's. */
   public static boolean hasTestJournal(Config config) {
     return isTestPlugin(config, "akka.persistence.journal.plugin");
+  }
+
+  static boolean isClustered(Config config) {
+    String provider = config.getString("akka.actor.provider");
+    return provider.equals("cluster") || provider.endsWith(".ClusterActorRefProvider");
   }
 
   private static boolean isTestPlugin(Config config, String path) {

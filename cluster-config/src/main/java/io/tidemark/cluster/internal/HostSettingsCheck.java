@@ -33,7 +33,7 @@ public final class HostSettingsCheck {
           "The Akka settings of a Tidemark node are missing. Add this line at the top of"
               + " application.conf: include required(classpath(\"tidemark-node.conf\"))");
     }
-    if (!isClustered(config)) {
+    if (!AutoStartPolicy.isClustered(config)) {
       throw new IllegalArgumentException(
           "A Tidemark node must be a member of an Akka cluster, but the provider is %s. Set akka.actor.provider = cluster"
               .formatted(config.getString("akka.actor.provider")));
@@ -85,10 +85,5 @@ public final class HostSettingsCheck {
               .formatted(version));
     }
     return warnings;
-  }
-
-  static boolean isClustered(Config config) {
-    String provider = config.getString("akka.actor.provider");
-    return provider.equals("cluster") || provider.endsWith(".ClusterActorRefProvider");
   }
 }

@@ -11,6 +11,7 @@ import akka.cluster.MemberStatus;
 import akka.cluster.sharding.ShardRegion;
 import akka.pattern.Patterns;
 import io.tidemark.cluster.internal.HostSettingsCheck;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -101,7 +102,7 @@ final class ReplicaCoordinator {
             .scheduleWithFixedDelay(
                 Duration.ZERO,
                 POLL_INTERVAL,
-                () -> attempt.accept(result),
+                FatalFailureMonitor.get(system).vital(() -> attempt.accept(result)),
                 system.dispatchers().lookup("tidemark.control-dispatcher"));
     return result.whenComplete((done, failure) -> timer.cancel());
   }
