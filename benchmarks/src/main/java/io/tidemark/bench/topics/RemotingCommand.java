@@ -29,6 +29,7 @@ public final class RemotingCommand implements Callable<Integer> {
       """
       akka.actor.provider = cluster
       akka.loglevel = ERROR
+      akka.logger-startup-timeout = 60 s
       seed-port = %s
       akka.remote.artery {
         canonical { hostname = "127.0.0.1", port = %s }
