@@ -245,6 +245,8 @@ class SourcesTest {
             // They only avoid printing the same words twice.
             "TopicException",
             "FailureFormatter",
+            // It groups the exceptions of applications, and expects no particular wording.
+            "FailureSignature",
             // It shortens stack traces for display.
             "NodeProcessOutput"),
         SOURCES.stream()

@@ -5,8 +5,10 @@ import io.tidemark.machine.internal.codec.schema.SchemaHistory;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
 import java.lang.reflect.Modifier;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -19,37 +21,66 @@ record HandlerRegistry<E, S>(
     Map<Class<?>, ResultHandler<E, S, Object, Object>> results,
     Map<Class<?>, ResultHandler<E, S, Object, RequestFailure>> failures,
     Map<String, Predicate<? super S>> lists,
+    Set<Class<?>> operatorCommands,
     SchemaHistory changes) {
 
   static <E, S> HandlerRegistry<E, S> none() {
     return new HandlerRegistry<>(
-        Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), SchemaHistory.NONE);
+        Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Set.of(), SchemaHistory.NONE);
   }
 
   <R, C> HandlerRegistry<E, S> onCommand(Class<C> type, CommandHandler<E, S, C, R> handler) {
     CommandHandler<E, S, Object, R> any =
         (state, it, to) -> handler.apply(state, type.cast(it), to);
     return new HandlerRegistry<>(
-        plus(commands, type, any), queries, events, results, failures, lists, changes);
+        plus(commands, type, any),
+        queries,
+        events,
+        results,
+        failures,
+        lists,
+        operatorCommands,
+        changes);
   }
 
   <Q> HandlerRegistry<E, S> onQuery(Class<Q> type, BiFunction<S, Q, ?> handler) {
     BiFunction<S, Object, ?> any = (state, it) -> handler.apply(state, type.cast(it));
     return new HandlerRegistry<>(
-        commands, plus(queries, type, any), events, results, failures, lists, changes);
+        commands,
+        plus(queries, type, any),
+        events,
+        results,
+        failures,
+        lists,
+        operatorCommands,
+        changes);
   }
 
   <T> HandlerRegistry<E, S> onEvent(Class<T> type, BiFunction<S, T, S> handler) {
     BiFunction<S, Object, S> any = (state, it) -> handler.apply(state, type.cast(it));
     return new HandlerRegistry<>(
-        commands, queries, plus(events, type, any), results, failures, lists, changes);
+        commands,
+        queries,
+        plus(events, type, any),
+        results,
+        failures,
+        lists,
+        operatorCommands,
+        changes);
   }
 
   @SuppressWarnings("unchecked") // It gets only this class, and the result that the class declares.
   HandlerRegistry<E, S> onResult(Class<?> type, ResultHandler<E, S, ?, ?> handler) {
     var any = (ResultHandler<E, S, Object, Object>) handler;
     return new HandlerRegistry<>(
-        commands, queries, events, plus(results, type, any), failures, lists, changes);
+        commands,
+        queries,
+        events,
+        plus(results, type, any),
+        failures,
+        lists,
+        operatorCommands,
+        changes);
   }
 
   <C> HandlerRegistry<E, S> onFailure(
@@ -58,7 +89,14 @@ record HandlerRegistry<E, S>(
         (state, request, failure, effects) ->
             handler.apply(state, type.cast(request), failure, effects);
     return new HandlerRegistry<>(
-        commands, queries, events, results, plus(failures, type, any), lists, changes);
+        commands,
+        queries,
+        events,
+        results,
+        plus(failures, type, any),
+        lists,
+        operatorCommands,
+        changes);
   }
 
   /** Returns whether a handler waits for the result or the failure of this request. */
@@ -74,11 +112,26 @@ record HandlerRegistry<E, S>(
           "the list '%s' is declared twice; keep one".formatted(name));
     }
     return new HandlerRegistry<>(
-        commands, queries, events, results, failures, Map.copyOf(all), changes);
+        commands, queries, events, results, failures, Map.copyOf(all), operatorCommands, changes);
+  }
+
+  HandlerRegistry<E, S> withOperatorCommand(Class<?> type) {
+    Set<Class<?>> all = new HashSet<>(operatorCommands);
+    for (Class<?> each : classesOf(type).toList()) {
+      if (!commands.containsKey(each)) {
+        throw new IllegalArgumentException(
+            "The operator command %s has no handler. Call onCommand before withOperatorCommand."
+                .formatted(each.getName()));
+      }
+      all.add(each);
+    }
+    return new HandlerRegistry<>(
+        commands, queries, events, results, failures, lists, Set.copyOf(all), changes);
   }
 
   HandlerRegistry<E, S> with(SchemaHistory schema) {
-    return new HandlerRegistry<>(commands, queries, events, results, failures, lists, schema);
+    return new HandlerRegistry<>(
+        commands, queries, events, results, failures, lists, operatorCommands, schema);
   }
 
   /**

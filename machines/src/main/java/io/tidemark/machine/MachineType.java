@@ -188,6 +188,23 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /**
+   * Allows operators to send a command as JSON, from the dashboard or with {@code tidemark machine
+   * --send}, for example to cancel an order that is stuck. These tools reject all other commands.
+   * The operator needs {@code WRITE} permission on the type's {@linkplain #topic topic}, and the
+   * command is recorded in the audit log.
+   *
+   * <p>The command runs through its ordinary handler. An operator can send it to any ID at any
+   * time, so the handler should check that the state allows it.
+   *
+   * @param type a command's class, or a sealed interface and thereby all its implementations
+   * @throws IllegalArgumentException if no handler has been added for the command yet
+   */
+  @ApiMayChange
+  public MachineType<E, S> withOperatorCommand(Class<? extends Command<? super S, ?>> type) {
+    return with(handlers.withOperatorCommand(type));
+  }
+
+  /**
    * Sets the number of partitions over which the state machines are spread. Each partition runs one
    * command at a time on its leader, so this number limits parallelism.
    *

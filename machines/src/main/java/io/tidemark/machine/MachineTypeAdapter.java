@@ -2,6 +2,7 @@ package io.tidemark.machine;
 
 import io.tidemark.machine.internal.CodecContext;
 import io.tidemark.machine.internal.MachineTypeLogic;
+import io.tidemark.machine.internal.codec.OperatorCommandCodec;
 import io.tidemark.machine.internal.codec.StateCodec;
 import io.tidemark.machine.internal.codec.ValueCodec;
 import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
@@ -51,6 +52,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   private final MachineSettings settings;
   private final List<SchemaChangeStep.EmptyState> formerEmpty;
   private final ValueCodec calls;
+  private final OperatorCommandCodec operatorCommands;
   private final ValueCodec events;
   private final StateCodec states;
   private final StructuralEquality equality;
@@ -83,6 +85,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
       replies.put(it, codecs.replies(it, TypeIntrospection.replyOf(it, Command.class)));
     }
     this.calls = codecs.calls(replies.keySet());
+    this.operatorCommands = new OperatorCommandCodec(codecs, calls, handlers.operatorCommands());
     this.events = codecs.events(handlers.events().keySet());
     this.states = new StateCodec(codecs, empty);
     this.messages = new MachineMessageCodec(codec, codecs, handlers.failures().keySet());
@@ -114,6 +117,16 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   @Override
   public Map<String, Predicate<? super S>> lists() {
     return handlers.lists();
+  }
+
+  @Override
+  public Map<String, String> operatorCommands() {
+    return operatorCommands.templates();
+  }
+
+  @Override
+  public Payload readOperatorCommand(Payload json) {
+    return operatorCommands.read(json);
   }
 
   @Override

@@ -10,10 +10,12 @@ import java.time.Instant;
 
 /**
  * The next run of one scheduled job. While that run fails, the machine has a timer that fails with
- * the same reason. So operators see and discard it like any parked timer.
+ * the same reason. So operators see and discard it like any parked timer. A second such timer
+ * reports a run that is overdue.
  */
 final class JobMachine {
   static final String TIMER = "run";
+  static final String OVERDUE_TIMER = "overdue";
 
   private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
   private static final Duration LAST_RETRY = Duration.ofMinutes(1);
@@ -102,6 +104,10 @@ final class JobMachine {
 
   record FailedRun(String reason) implements Command<Plan, Boolean> {}
 
+  record ReportOverdue(Plan expected) implements Command<Plan, Boolean> {}
+
+  record OverdueRun() implements Command<Plan, Boolean> {}
+
   record Planned(Plan plan) {}
 
   static final MachineType<Planned, Plan> TYPE =
@@ -113,7 +119,16 @@ final class JobMachine {
               FailedRun.class,
               (plan, run, effect) -> {
                 throw new IllegalStateException(
-                    "the run that was due at %s failed: %s".formatted(plan.due(), run.reason()));
+                    "the run of job '%s' that was due at %s failed: %s"
+                        .formatted(effect.machineId(), plan.due(), run.reason()));
+              })
+          .onCommand(ReportOverdue.class, JobMachine::reportOverdue)
+          .onCommand(
+              OverdueRun.class,
+              (plan, run, effect) -> {
+                throw new IllegalStateException(
+                    "the run of job '%s' that was due at %s has not finished"
+                        .formatted(effect.machineId(), plan.due()));
               })
           .onEvent(Planned.class, (plan, planned) -> planned.plan())
           .withPartitions(1);
@@ -125,9 +140,20 @@ final class JobMachine {
     if (!plan.equals(replace.expected())) {
       return effect.reply(false);
     }
-    Effect.Builder<Planned, Plan> planned = effect.persist(new Planned(replace.next()));
+    Effect.Builder<Planned, Plan> planned =
+        effect.persist(new Planned(replace.next())).cancelTimer(OVERDUE_TIMER);
     return (replace.next().hasFailed() ? planned : planned.cancelTimer(TIMER))
         .thenReply(after -> true);
+  }
+
+  private static Effect<Planned, Plan, Boolean> reportOverdue(
+      Plan plan, ReportOverdue report, Effects<Planned, Plan> effect) {
+    return plan.equals(report.expected())
+        ? effect
+            .none()
+            .startTimerAt(OVERDUE_TIMER, new OverdueRun(), Instant.EPOCH)
+            .thenReply(same -> true)
+        : effect.reply(false);
   }
 
   /** Only the first failure starts the timer, so that an attempt cannot undo a discard. */
@@ -137,7 +163,7 @@ final class JobMachine {
       return effect.reply(false);
     }
     Effect.Builder<Planned, Plan> planned =
-        effect.persist(new Planned(plan.failedAt(effect.now())));
+        effect.persist(new Planned(plan.failedAt(effect.now()))).cancelTimer(OVERDUE_TIMER);
     return (plan.hasFailed()
             ? planned
             : planned.startTimerAt(TIMER, new FailedRun(fail.reason()), Instant.EPOCH))

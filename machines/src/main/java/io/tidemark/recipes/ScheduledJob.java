@@ -43,6 +43,10 @@ import org.slf4j.Logger;
  * <p>A failed run is retried with a backoff that grows from a second to a minute. Meanwhile, it
  * appears as {@linkplain ParkedWork parked work} of the type {@code tidemark.jobs}, with the job's
  * name as the ID and the key {@code run}. Discard that item to skip the run.
+ *
+ * <p>A run is overdue when it has lasted for a whole period of its schedule, and for at least 10
+ * seconds. It then appears as parked work with the key {@code overdue}. Discarding that item takes
+ * the run's lock away and continues with the next run, but does not interrupt the job's code.
  */
 public final class ScheduledJob {
   private static final Logger LOG = EscapingLogger.of(ScheduledJob.class);
@@ -251,11 +255,15 @@ public final class ScheduledJob {
     }
     // Before the run, so that a schedule that throws does not repeat it.
     Plan next = Plan.after(seen.now(), schedule, start);
+    Duration period = Duration.between(plan.due(), Plan.after(plan.due(), schedule, start).due());
+    CompletionStage<Done> discarded =
+        new OverdueRunMonitor(locks, name, plan, lock, period).start();
     lock.isOfRun = true;
     // A run that hangs must not keep this node from later runs, once it has lost its lock.
     return completedFuture(new DueRun(plan.due(), lock))
         .thenCompose(it -> job.apply(it).thenApply(result -> Done.done()))
         .applyToEither(lock.ended(), Function.identity())
+        .applyToEither(discarded, Function.identity())
         .handle(
             (done, failure) -> {
               if (failure != null) {

@@ -63,6 +63,8 @@ class DashboardAuditTest {
             "entity",
             "machine",
             "parked",
+            "type",
+            "list",
             "log-levels");
     List<String> changes =
         Pattern.compile("case \"([^\"]+)\"")

@@ -69,6 +69,14 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
   def withList(name: String)(condition: S => Boolean): MachineType[E, S] =
     new MachineType(asJava.withList(name, (state: S) => condition(state)))
 
+  /**
+   * Allows operators to send the command `C` as JSON, from the dashboard or the command line. Add
+   * the command's handler first. For a sealed trait, this allows all of the trait's cases.
+   */
+  @ApiMayChange
+  def withOperatorCommand[C <: Command[_, _]: ClassTag]: MachineType[E, S] =
+    forEachCase[C, Command[S, Any]](_.withOperatorCommand(_))
+
   /** Sets the number of partitions over which the state machines are distributed. */
   def withPartitions(partitions: Int): MachineType[E, S] = new MachineType(asJava.withPartitions(partitions))
 

@@ -28,6 +28,7 @@ object MessagesAndCallsTest {
     .onResult[Credit] { (_, _, bonus, effect) => effect.persist(Added(bonus)).call(Thank) }
     .onEvent[Added] { (sum, added) => sum + added.cents }
     .withList("rich")(_ >= 100)
+    .withOperatorCommand[Credit]
 
   val Bank: ExternalCalls = ExternalCalls
     .on[Charge](it => Future.successful(Option.when(it.card == "good")(500L)))

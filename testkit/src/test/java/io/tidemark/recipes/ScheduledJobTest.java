@@ -144,6 +144,31 @@ class ScheduledJobTest {
   }
 
   @Test
+  @Tag("long")
+  void a_hung_run_is_shown_as_overdue_and_skipped_when_it_is_discarded() throws Exception {
+    CompletableFuture<Instant> nextRun = new CompletableFuture<>();
+    ScheduledJob job =
+        ScheduledJob.start(
+            locks,
+            "hung",
+            Schedule.every(Duration.ofMillis(10)),
+            run ->
+                firstRun.complete(run.due())
+                    ? new CompletableFuture<>()
+                    : completedFuture(nextRun.complete(run.due())));
+    ParkedWork parked = Machines.get(TIDEMARK.node(1)).parkedWork("tidemark.jobs");
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> await(parked.list()).toString().contains("has not finished"));
+    assertFalse(nextRun.isDone());
+
+    assertTrue(await(parked.discard("hung", "overdue")));
+
+    assertThat(await(nextRun)).isAfter(await(firstRun));
+    await(job.stop());
+  }
+
+  @Test
   void a_run_that_releases_its_lock_is_not_repeated() throws Exception {
     CompletableFuture<Instant> secondRun = new CompletableFuture<>();
     ScheduledJob job =

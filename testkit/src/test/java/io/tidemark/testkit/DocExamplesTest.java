@@ -29,6 +29,7 @@ class DocExamplesTest {
     "how-to/compaction.md, CompactionExamplesTest, 6",
     "how-to/operating.md, OperatingExamplesTest, 7",
     "how-to/producing.md, ProducingExamplesTest, 8",
+    "how-to/repairing-workflows.md, ../../../../../../../system-tests/src/test/java/io/tidemark/internal/cli/RepairableOrders, 2",
     "how-to/transactions.md, TransactionsExamplesTest, 2",
     "how-to/state-machines.md, ../recipes/StateMachinesExamplesTest, 8",
     "how-to/schema-evolution.md, ChangeExamplesTest, 2",

@@ -22,7 +22,13 @@ public enum MachineOperation {
   OUTBOX,
   INSPECT,
   /** Its key is the receiving type. */
-  DISCARD_MESSAGES;
+  DISCARD_MESSAGES,
+  /** Reads a page of the parked work that has a given cause or sender. */
+  FIND_PARKED,
+  /** Reads the names of the type's lists and operator commands. */
+  DESCRIBE,
+  /** Runs a command that an operator has written as JSON. The payload's type is its name. */
+  OPERATOR_COMMAND;
 
   private static final int VERSION = 1;
   private static final List<MachineOperation> ALL = List.of(values());

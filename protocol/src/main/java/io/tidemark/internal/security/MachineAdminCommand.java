@@ -83,9 +83,9 @@ record MachineAdminCommand(MachineOperation operation, String id, String key, St
   /** The switch has no default, so a new operation does not compile without this decision. */
   boolean isAudited() {
     return switch (operation) {
-      case HANDLE, RETRY_TIMER, DISCARD_TIMER, DISCARD_MESSAGES -> true;
+      case HANDLE, RETRY_TIMER, DISCARD_TIMER, DISCARD_MESSAGES, OPERATOR_COMMAND -> true;
       case OUTBOX -> action.equals("SKIP");
-      case LIST_PARKED, LIST, INSPECT -> false;
+      case LIST_PARKED, LIST, INSPECT, FIND_PARKED, DESCRIBE -> false;
     };
   }
 
@@ -94,6 +94,8 @@ record MachineAdminCommand(MachineOperation operation, String id, String key, St
     return switch (operation) {
       case HANDLE -> "forced release of lock '%.1000s'".formatted(id);
       case OUTBOX -> "%.20s for outbox '%.1000s'".formatted(action, id);
+      case OPERATOR_COMMAND ->
+          "operator command %.200s for state machine '%.1000s'".formatted(action, id);
       default -> "%s '%.1000s' of state machine '%.1000s'".formatted(operation, key, id);
     };
   }

@@ -131,7 +131,7 @@ class DashboardBrowserTest {
     page.screen(1280, 1200, "light");
     page.type("nav [href='#machine']", ENTER);
     page.type("#inspect [name=type]", "order", ENTER);
-    page.await("#problems", "The call 'card' of machine '4711' fails");
+    page.await("#problems", "1 call (Charge) of type 'order' is parked");
     page.await("#table", "the bank is closed");
     page.screenshot("dashboard-parked");
 

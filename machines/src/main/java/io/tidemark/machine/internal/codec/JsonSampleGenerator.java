@@ -17,6 +17,9 @@ import java.util.stream.Stream;
 
 /** Invents the JSON of one stored value. The same number gives the same one. */
 final class JsonSampleGenerator implements JsonFormat.Sampler {
+  /** In place of a sample's number, this always takes the first choice. */
+  private static final int TEMPLATE = -1;
+
   private static final int MAX_DEPTH = 6;
   private static final int MAX_VALUES = 500;
 
@@ -57,6 +60,13 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
     texts.addAll(constants);
   }
 
+  /** Returns JSON for a person to fill in, with empty strings and zeros where the types allow. */
+  static String templateOf(JsonFormat format, JsonFormatResolver formats) {
+    JsonSampleGenerator generator = new JsonSampleGenerator(TEMPLATE, List.of(), formats);
+    generator.texts.addAll(0, List.of("", "false", "0"));
+    return generator.of(format);
+  }
+
   static Stream<String> constantsOf(Class<?> type) {
     return EnumConstants.constantsOf(type).keySet().stream();
   }
@@ -95,7 +105,9 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
   @Override
   public Optional<String> oneOf(Stream<String> choices) {
     List<String> all = choices.toList();
-    return all.isEmpty() ? Optional.empty() : Optional.of(all.get((number + values) % all.size()));
+    return all.isEmpty()
+        ? Optional.empty()
+        : Optional.of(all.get(number == TEMPLATE ? 0 : (number + values) % all.size()));
   }
 
   @Override

@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -87,6 +88,11 @@ public final class ValueCodec {
           version,
           new JsonFormatResolver(
               changes.after(version), PolymorphicFormat.Others.ALL, bindings.loader()));
+    }
+
+    /** Returns the formats for untrusted JSON that has the fields of the current classes. */
+    JsonFormatResolver newestForCallers() {
+      return ofCallers.get(Collections.max(ofCallers.keySet()));
     }
 
     /** A change must never be ignored. */

@@ -4,6 +4,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.machine.internal.core.DeletedMachineEraser.Deletion;
+import io.tidemark.machine.internal.core.call.ExternalCallEnding;
 import io.tidemark.machine.internal.core.lists.ListRecord;
 import io.tidemark.machine.internal.core.messaging.MessageReceiver;
 import io.tidemark.machine.internal.core.messaging.MessageSender;
@@ -228,7 +229,8 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
         throw new IllegalArgumentException(
             "the key '%.50s' of a timer must not begin with '%s'".formatted(timer.key(), RESERVED));
       }
-      changes.add(new TimerRecord(tip.id(), timer, parts.stopwatch.read()));
+      TimerRecord change = new TimerRecord(tip.id(), timer, parts.stopwatch.read());
+      changes.add(timer.command() == null ? change.endedAs(ExternalCallEnding.CANCELLED) : change);
     }
     if (!decision.calls().isEmpty()) {
       String origin =

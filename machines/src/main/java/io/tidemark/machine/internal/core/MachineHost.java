@@ -168,6 +168,13 @@ public final class MachineHost<S> implements ReplicatedState {
         return holds.run(call);
       } else if (call.operation() == MachineOperation.DISCARD_MESSAGES) {
         return steps.discardMessagesTo(call.key());
+      } else if (call.operation() == MachineOperation.OPERATOR_COMMAND) {
+        Payload json = call.message();
+        call =
+            new MachineCall(
+                call.id(),
+                call.key(),
+                MachineFailure.guarded(() -> logic.readOperatorCommand(json)));
       } else if (call.operation() != MachineOperation.HANDLE) {
         return steps.due.change(call);
       }
@@ -220,6 +227,13 @@ public final class MachineHost<S> implements ReplicatedState {
       boolean inspects = call.operation() == MachineOperation.INSPECT && steps != null;
       if (call.operation() == MachineOperation.LIST) {
         answer.accept(parts.lists.page(call));
+        return;
+      } else if (call.operation() == MachineOperation.FIND_PARKED && steps != null) {
+        steps.inspections.findParked(call, answer);
+        return;
+      } else if (call.operation() == MachineOperation.DESCRIBE && steps != null) {
+        answer.accept(
+            MachineReply.of(MachineFailure.guarded(() -> MachineTypeDescription.encode(logic))));
         return;
       } else if (call.operation() != MachineOperation.HANDLE && !inspects) {
         answer.accept(steps == null ? null : steps.due.list(call));
@@ -337,6 +351,7 @@ public final class MachineHost<S> implements ReplicatedState {
         parts.timers.size() - parts.timers.calls.size() - (int) parts.parkedMessages.size(),
         parts.timers.parked(),
         steps == null ? null : steps.due.parked.oldest(),
+        steps == null ? List.of() : steps.due.parked.index.causes(),
         parts.commands,
         parts.failedCommands,
         earlierSnapshots + (steps == null ? 0 : steps.writer.snapshots()),

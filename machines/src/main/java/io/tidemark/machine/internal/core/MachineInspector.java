@@ -1,21 +1,13 @@
 package io.tidemark.machine.internal.core;
 
-import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.replica.ReadStreamRequest;
-import io.tidemark.internal.protocol.replica.ReadStreamResponse;
-import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.StreamLinkHeader;
-import io.tidemark.internal.stream.StreamWalk;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;
-import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.MachineState;
 import io.tidemark.machine.internal.core.model.MachineView;
-import io.tidemark.machine.internal.core.model.MachineView.Event;
 import io.tidemark.machine.internal.core.model.MachineView.Work;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.StoredValueFormatter;
@@ -27,15 +19,13 @@ import java.util.Queue;
 import java.util.function.Consumer;
 
 /**
- * Answers a leader's requests for a {@link MachineView} (E15). Each notes the machine's state and
- * work at one commit, and then reads their records one at a time.
+ * Answers an operator's requests for a {@link MachineView} or a {@link ParkedWorkPage} on a leader
+ * (E15). Both have to read the log, so only a few requests run at a time. A view notes the state
+ * and the pending work at one commit, and shows nothing that is committed later.
  */
 final class MachineInspector<S> {
   private static final int MAX_RUNNING = 2;
   private static final int MAX_WORK = 100;
-
-  /** Of a page of events. Snapshots count too, because a large one has many records. */
-  private static final int MAX_RECORDS = 50;
 
   private static final int SHOWN_STATE_BYTES = 64 << 10;
 
@@ -65,109 +55,76 @@ final class MachineInspector<S> {
    * @param answer gets null if the client must ask again
    */
   void start(MachineState<S> tip, MachineCall call, Consumer<ByteBuffer> answer) {
+    FieldReader in = new FieldReader(call.message().bytes());
+    MachineView.Cursor from =
+        MachineFailure.parsed(
+            () ->
+                new MachineView.Cursor(
+                    Math.min(in.number(), tip.offset()), Math.min(in.number(), host.applied())));
+    admit(answer, log -> new Inspection(tip, from, log).readWork());
+  }
+
+  void findParked(MachineCall call, Consumer<ByteBuffer> answer) {
+    ParkedWorkPage.Request request = MachineFailure.parsed(() -> ParkedWorkPage.Request.of(call));
+    admit(answer, log -> new ParkedWorkPageReader(log, search, request).readNext());
+  }
+
+  private void admit(Consumer<ByteBuffer> answer, Consumer<InspectionReader> firstStep) {
     if (running >= MAX_RUNNING) {
       answer.accept(null);
       return;
     }
-    long from;
-    try {
-      from = new FieldReader(call.message().bytes()).number();
-    } catch (IllegalArgumentException e) {
-      throw new MachineFailure(ErrorCode.INVALID_REQUEST, e.getMessage());
-    }
-    Inspection it =
-        new Inspection(tip, from < 0 ? tip.offset() : Math.min(from, tip.offset()), answer);
     running++;
-    it.step(it::readWork);
+    InspectionReader log =
+        new InspectionReader(
+            host,
+            reply -> {
+              running--;
+              answer.accept(reply);
+            });
+    log.step(() -> firstStep.accept(log));
   }
 
   private final class Inspection {
     private final MachineState<S> tip;
     private final String fault;
-    private final Consumer<ByteBuffer> answer;
+    private final MachineView.Cursor from;
+    private final InspectionReader log;
     private final Queue<PendingWorkSearch.Candidate> unread;
     private final List<Work> work = new ArrayList<>();
-    private final List<Event> events = new ArrayList<>();
-    private long next;
+    private final List<Long> workOffsets = new ArrayList<>();
     private int bytes;
 
-    Inspection(MachineState<S> tip, long from, Consumer<ByteBuffer> answer) {
+    Inspection(MachineState<S> tip, MachineView.Cursor from, InspectionReader log) {
       this.tip = tip;
       this.fault = tip.state() == null ? store.unavailable(tip.id()).getMessage() : null;
-      this.answer = answer;
+      this.from = from;
+      this.log = log;
       this.unread = search.find(tip.id(), MAX_WORK + 1);
-      this.next = from;
-    }
-
-    private void step(Runnable code) {
-      host.runQuery(this::end, it -> code.run());
-    }
-
-    private void end(ByteBuffer reply) {
-      running--;
-      answer.accept(reply);
-    }
-
-    private void read(long offset, Consumer<ReadStreamResponse> then) {
-      StreamWalk one = new StreamWalk(offset, 0, 0, 1, Integer.MAX_VALUE);
-      host.askLog(new ReadStreamRequest(host.partition(), one), it -> step(() -> then.accept(it)));
-    }
-
-    private <P extends MachineView.Part> void add(List<P> parts, P part) {
-      parts.add(part);
-      bytes += part.encode().remaining();
     }
 
     private void readWork() {
       if (unread.isEmpty() || work.size() == MAX_WORK || bytes > host.maxBytes() / 4) {
-        readEvents(MAX_RECORDS);
+        new TimelineReader(log, tip.id(), from, this::addState).read(workOffsets);
         return;
       }
       PendingWorkSearch.Candidate found = unread.remove();
-      read(
+      log.read(
           found.offset(),
-          response -> {
-            Record record =
-                response.error() == ErrorCode.NONE ? response.page().records().get(0) : null;
-            found.describe(tip.id(), record).ifPresent(it -> add(work, it));
+          (record, error) -> {
+            found.describe(tip.id(), record).ifPresent(it -> add(found.offset(), it));
             readWork();
           });
     }
 
-    /** Unlike a load, it continues behind snapshots. */
-    private void readEvents(int left) {
-      if (next < 0 || left == 0 || bytes > host.maxBytes() / 2) {
-        host.offload(this::serialize, state -> step(() -> finish(state)));
-        return;
-      }
-      read(
-          next,
-          response -> {
-            if (response.error() == ErrorCode.NONE) {
-              next = addEvent(response.page().records().get(0));
-              readEvents(left - 1);
-            } else {
-              // Only compaction ends the history. After another error, the next page tries again.
-              next = response.error() == ErrorCode.OFFSET_OUT_OF_RANGE ? -1 : next;
-              readEvents(0);
-            }
-          });
+    private void add(long offset, Work item) {
+      work.add(item);
+      workOffsets.add(offset);
+      bytes += item.encode().remaining();
     }
 
-    /** Returns the offset of the record before it; −1 if a caller has named another machine's. */
-    private long addEvent(Record record) {
-      if (!MachineRecords.key(tip.id()).equals(record.key())) {
-        return -1;
-      }
-      StreamLinkHeader link = StreamLinkHeader.in(record.headers());
-      Payload it = MachineRecords.eventOf(record.value(), record.headers());
-      if (it != null) {
-        add(
-            events,
-            new Event(
-                link.number(), record.timestamp(), it.type(), StoredValueFormatter.of(it.bytes())));
-      }
-      return link.previous();
+    private void addState(MachineView.Timeline timeline) {
+      host.offload(this::serialize, state -> log.step(() -> finish(state, timeline)));
     }
 
     /** Runs on another thread. */
@@ -183,13 +140,12 @@ final class MachineInspector<S> {
       }
     }
 
-    private void finish(State it) {
+    private void finish(State it, MachineView.Timeline timeline) {
       String state = StoredValueFormatter.of(it.stored().bytes(), SHOWN_STATE_BYTES);
       String problem = "%.4000s".formatted(it.problem());
       MachineView view =
-          new MachineView(
-              it.stored().type(), state, problem, work, !unread.isEmpty(), events, next);
-      end(MachineReply.of(view.encode()));
+          new MachineView(it.stored().type(), state, problem, work, !unread.isEmpty(), timeline);
+      log.answer().accept(MachineReply.of(view.encode()));
     }
   }
 }

@@ -3,6 +3,8 @@ package io.tidemark.machine.internal.core;
 import io.tidemark.machine.internal.core.messaging.MessagesStatus;
 import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.timers.ExternalCallsStatus;
+import io.tidemark.machine.internal.core.timers.ParkedWorkCause;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -11,6 +13,7 @@ import java.util.Map;
  * @param machines those with events; an empty machine does not count
  * @param parked timers, calls and messages that have failed (M19); only a leader knows them
  * @param oldestParked null while none is listed
+ * @param parkedCauses why the parked work fails; the counts may add up to less than {@code parked}
  * @param commands run here as the leader since the state was loaded, including failed ones
  * @param divergences events and snapshots that differed from this replica's own state (M16)
  * @param unavailable machines that this replica cannot serve (M15)
@@ -23,6 +26,7 @@ public record MachinesStatus(
     int timers,
     int parked,
     ParkedWorkEntry oldestParked,
+    List<ParkedWorkCause> parkedCauses,
     long commands,
     long failedCommands,
     long snapshots,

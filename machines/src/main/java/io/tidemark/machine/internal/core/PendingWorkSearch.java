@@ -2,19 +2,21 @@ package io.tidemark.machine.internal.core;
 
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.machine.internal.core.call.StoredFailure;
 import io.tidemark.machine.internal.core.messaging.MessageSender;
 import io.tidemark.machine.internal.core.messaging.ParkedMessages;
 import io.tidemark.machine.internal.core.messaging.PendingMessages;
-import io.tidemark.machine.internal.core.messaging.ReceivedMessage;
+import io.tidemark.machine.internal.core.model.ExternalCallRecords;
 import io.tidemark.machine.internal.core.model.MachineView.Progress;
 import io.tidemark.machine.internal.core.model.MachineView.Work;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.ResultCommand;
 import io.tidemark.machine.internal.core.model.StoredValueFormatter;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import io.tidemark.machine.internal.core.timers.MachineTimers;
+import io.tidemark.machine.internal.core.timers.StoredWork;
+import io.tidemark.machine.internal.core.timers.TimerIndexEntry;
 import io.tidemark.machine.internal.core.timers.TimerScheduler;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -47,15 +49,13 @@ record PendingWorkSearch(
                         offset,
                         type,
                         new Progress(-1, -1, 0, waiting.getOrDefault(type, ""), ""),
+                        false,
                         false)));
     due.parked.prefer(id);
     timers.forEachOf(
         id,
         it -> {
-          long waitMs = it.atMs() - due.nowMs(it.kind());
-          long dueMs = waitMs > 0 && !it.isEndless() ? log.timestamp() + waitMs : -1;
-          first.add(
-              new Candidate(it.offset(), null, due.parked.progressOf(it, dueMs), it.isEndless()));
+          first.add(candidateOf(it));
           if (first.size() > max) {
             first.pollLast();
           }
@@ -63,12 +63,25 @@ record PendingWorkSearch(
     return new ArrayDeque<>(first);
   }
 
+  Candidate candidateOf(TimerIndexEntry entry) {
+    long waitMs = entry.atMs() - due.nowMs(entry.kind());
+    long dueMs = waitMs > 0 && !entry.isEndless() ? log.timestamp() + waitMs : -1;
+    return new Candidate(
+        entry.offset(),
+        null,
+        due.parked.progressOf(entry, dueMs),
+        entry.isEndless(),
+        due.parked.isListed(entry));
+  }
+
   /**
    * What the heap has of some work.
    *
    * @param target the receiving type of a sent message; null for all that is stored as a timer
+   * @param isListed whether the progress has the reason of the latest failure
    */
-  record Candidate(long offset, String target, Progress progress, boolean isEndless) {
+  record Candidate(
+      long offset, String target, Progress progress, boolean isEndless, boolean isListed) {
     /**
      * Returns nothing for the work of another machine, whose ID has the same hash.
      *
@@ -89,7 +102,7 @@ record PendingWorkSearch(
                     target,
                     sent.to(),
                     it.type(),
-                    textOf(it),
+                    StoredValueFormatter.ofCommand(it),
                     since(record, progress.reason())))
             .filter(work -> sent.from().equals(id));
       }
@@ -98,46 +111,32 @@ record PendingWorkSearch(
     }
 
     private Work describe(TimerRecord timer, Record record) {
-      String key = ParkedWorkEntry.shownKey(timer, offset);
+      String key = timer.timer().key();
+      StoredWork work = StoredWork.of(timer);
+      String name = (StoredWork.kindOf(key) + " " + StoredWork.labelOf(key)).strip();
+      Progress shown = since(record, progress.reason());
       if (ParkedMessages.isKey(key)) {
-        ReceivedMessage message = ParkedMessages.read(timer);
-        Payload it = message.envelope().payload();
-        String reason = isEndless ? "it waits behind a parked message" : progress.reason();
-        return new Work(
-            "message from",
-            key,
-            message.type(),
-            message.envelope().from(),
-            it.type(),
-            textOf(it),
-            since(record, reason));
+        name = "message from";
+        shown = isEndless ? since(record, "it waits behind a parked message") : shown;
+      } else if (ExternalCallRecords.isFailedCall(timer) && !isListed) {
+        StoredFailure failure = timer.progress().lastFailure();
+        shown =
+            new Progress(
+                record.timestamp(), progress.dueMs(), failure.attempts(), failure.message(), "");
       }
-      Payload it = timer.timer().command();
       return new Work(
-          ParkedWorkEntry.nameOf(key),
-          key,
-          "",
-          "",
-          it.type(),
-          textOf(it),
-          since(record, progress.reason()));
+          name,
+          ParkedWorkEntry.shownKey(timer, record.offset()),
+          work.senderType(),
+          work.senderId(),
+          work.command().type(),
+          StoredValueFormatter.ofCommand(work.command()),
+          shown);
     }
 
     private Progress since(Record record, String reason) {
       return new Progress(
           record.timestamp(), progress.dueMs(), progress.attempts(), reason, progress.trace());
-    }
-
-    private static String textOf(Payload command) {
-      if (!ResultCommand.isOne(command)) {
-        return StoredValueFormatter.of(command.bytes());
-      }
-      ResultCommand it = ResultCommand.of(command);
-      String reply =
-          it.isFailure()
-              ? it.failure().summary()
-              : it.reply().type() + " " + StoredValueFormatter.of(it.reply().bytes());
-      return StoredValueFormatter.of(it.request().bytes()) + " -> " + reply.strip();
     }
   }
 }

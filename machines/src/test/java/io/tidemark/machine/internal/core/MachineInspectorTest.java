@@ -67,13 +67,19 @@ class MachineInspectorTest {
     return new Added(n);
   }
 
-  private MachineView view(String id, long from) {
+  private MachineView view(String id, String from) {
     leaders.pass(200);
-    return MachineView.decode(leader.read(MachineView.request(id, from)).value());
+    return MachineView.decode(
+        leader
+            .read(
+                MachineView.request(
+                    id,
+                    from.isEmpty() ? MachineView.Cursor.NEWEST : MachineView.Cursor.parse(from)))
+            .value());
   }
 
   private List<Work> workOf(String id) {
-    return view(id, -1).work();
+    return view(id, "").work();
   }
 
   @Test
@@ -81,22 +87,75 @@ class MachineInspectorTest {
     IntStream.range(0, 130).forEach(it -> leader.command("a", new Add(1)));
     List.of("b", "c", "d").forEach(it -> leader.command(it, new Add(1)));
 
-    assertEquals("130", view("a", -1).state());
+    assertEquals("130", view("a", "").state());
     assertEquals(LongStream.range(0, 130).mapToObj(it -> 130 - it).toList(), numbersOf("a"));
-    assertEquals(List.of(), view("b", view("a", -1).older()).events());
+    assertEquals(List.of(), view("b", view("a", "").timeline().older()).timeline().entries());
     leader.compact();
     assertThat(numbersOf("a").size()).isLessThan(130);
   }
 
   private List<Long> numbersOf(String id) {
-    List<Long> numbers = new ArrayList<>();
-    long from = -1;
+    return timelineOf(id).stream().map(it -> Long.valueOf(it.action())).toList();
+  }
+
+  private List<MachineView.Entry> timelineOf(String id) {
+    List<MachineView.Entry> entries = new ArrayList<>();
+    String from = "";
     do {
-      MachineView page = view(id, from);
-      page.events().forEach(it -> numbers.add(it.number()));
+      MachineView.Timeline page = view(id, from).timeline();
+      entries.addAll(page.entries());
       from = page.older();
-    } while (from >= 0);
-    return numbers;
+    } while (!from.isEmpty());
+    return entries;
+  }
+
+  @Test
+  void the_timeline_has_finished_work_between_the_events_and_nothing_of_other_machines() {
+    leader.command("a", new Later("soon", 5, 1));
+    leader.command("ab", new Later("other", 1, 1));
+    leaders.pass(2_000);
+    leader.command("a", new Send("counter", "b", 7));
+    leader.command("a", new Later("bad", -1, 0));
+    leaders.pass(200);
+    leader.call(new MachineCall(MachineOperation.DISCARD_TIMER, "a", "bad", Payload.NONE));
+    leaders.pass(200);
+    leader.restart();
+
+    assertThat(timelineOf("a"))
+        .map(it -> it.kind() + " " + it.action() + " " + it.otherId() + it.value())
+        .containsExactly(
+            "timer 'bad' discarded by an operator {\"n\":-1}",
+            "timer 'bad' started {\"n\":-1}",
+            "message sent to b{\"n\":7}",
+            "event 1 {\"n\":5}",
+            "timer 'soon' fired {\"n\":5}",
+            "timer 'soon' started {\"n\":5}");
+  }
+
+  @Test
+  void pages_of_a_long_timeline_neither_repeat_nor_omit_an_entry() {
+    for (int i = 0; i < 700; i++) {
+      leader.command("a", i % 7 == 0 ? new Add(1) : new Later("t" + i, 1, 3_600));
+    }
+
+    assertThat(view("a", "").timeline().entries()).hasSize(200);
+    assertThat(timelineOf("a")).hasSize(700).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void the_timeline_of_a_busy_partition_skips_parts_of_the_log_and_says_so() {
+    leader.command("a", new Add(1));
+    for (int i = 0; i < 2_500; i++) {
+      leader.command("b", new Later("k".repeat(1_000), 1, 3_600));
+      leaders.pass(0);
+    }
+    leader.command("a", new Later("late", 1, 3_600));
+
+    MachineView.Timeline timeline = view("a", "").timeline();
+    assertTrue(timeline.hasGaps());
+    assertThat(timeline.entries())
+        .map(MachineView.Entry::action)
+        .containsExactly("'late' started", "1");
   }
 
   @Test
@@ -138,7 +197,7 @@ class MachineInspectorTest {
     IntStream.range(0, 150).forEach(it -> leader.command("a", new Later("t" + it, 1, 60)));
     leader.command("a", new Later("bad", -1, 0));
 
-    assertTrue(view("a", -1).hasMoreWork());
+    assertTrue(view("a", "").hasMoreWork());
     leader.call(new MachineCall(MachineOperation.RETRY_TIMER, "a", "bad", Payload.NONE));
     assertFalse(workOf("a").get(0).progress().trace().isEmpty());
   }
@@ -149,8 +208,8 @@ class MachineInspectorTest {
     leaders.pass(0);
     leader.update(MachineType.<Added, Integer>of("counter", 0));
 
-    assertThat(view("a", -1).problem()).contains("cannot serve");
-    assertEquals("{\"n\":1}", view("a", -1).events().get(0).value());
+    assertThat(view("a", "").problem()).contains("cannot serve");
+    assertEquals("{\"n\":1}", view("a", "").timeline().entries().get(0).value());
   }
 
   @Test
@@ -160,9 +219,9 @@ class MachineInspectorTest {
     List<ByteBuffer> firstTwo = new ArrayList<>();
     List<ByteBuffer> third = new ArrayList<>();
 
-    leader.startRead(MachineView.request("a", -1), firstTwo::add);
-    leader.startRead(MachineView.request("a", -1), firstTwo::add);
-    leader.startRead(MachineView.request("a", -1), third::add);
+    leader.startRead(MachineView.request("a", MachineView.Cursor.NEWEST), firstTwo::add);
+    leader.startRead(MachineView.request("a", MachineView.Cursor.NEWEST), firstTwo::add);
+    leader.startRead(MachineView.request("a", MachineView.Cursor.NEWEST), third::add);
 
     assertEquals(List.of(), firstTwo);
     assertEquals(Collections.singletonList(null), third, "null makes the client ask again");
@@ -172,6 +231,6 @@ class MachineInspectorTest {
         firstTwo.stream()
             .map(it -> MachineView.decode(MachineReply.decode(it).value()).state())
             .toList());
-    assertEquals("1", view("a", -1).state());
+    assertEquals("1", view("a", "").state());
   }
 }

@@ -8,6 +8,7 @@ import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.ReservedResources;
+import io.tidemark.machine.internal.core.model.MachineCall;
 import java.util.Map;
 
 /** One request to the API: who asks, and with which parameters. */
@@ -32,6 +33,15 @@ record ApiRequest(Node node, Caller caller, Map<String, String> parameters) {
   /** Empty when the parameter is missing. */
   String text(String name) {
     return parameters.getOrDefault(name, "");
+  }
+
+  /** Returns a required parameter that is an ID, a key or a name in a state machine type. */
+  String name(String parameter) {
+    try {
+      return MachineCall.checked(parameter, text(parameter));
+    } catch (IllegalArgumentException e) {
+      throw new HttpException(StatusCodes.BAD_REQUEST, e.getMessage());
+    }
   }
 
   long number(String name, long most) {

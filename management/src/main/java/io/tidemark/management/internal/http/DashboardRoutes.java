@@ -166,11 +166,19 @@ public final class DashboardRoutes {
       }
       case "machine" -> {
         requireLogin();
-        yield MachineRoutes.inspect(apiRequest);
+        yield now().thenCompose(it -> MachineRoutes.inspect(apiRequest, it.view()));
+      }
+      case "type" -> {
+        requireLogin();
+        yield MachineRoutes.describeType(apiRequest);
+      }
+      case "list" -> {
+        requireLogin();
+        yield MachineRoutes.readList(apiRequest);
       }
       case "parked" -> {
         requireLogin();
-        yield MachineRoutes.listParked(apiRequest, system);
+        yield ParkedWorkRoutes.list(apiRequest);
       }
       case "log-levels" ->
           CompletableFuture.completedFuture(
@@ -207,8 +215,9 @@ public final class DashboardRoutes {
       case "PUT drain" -> RepairRoutes.control(apiRequest, ControllerRequest.DrainBroker::new);
       case "DELETE drain" ->
           RepairRoutes.control(apiRequest, ControllerRequest.ActivateBroker::new);
-      case "PUT parked" -> MachineRoutes.retry(apiRequest, system);
-      case "DELETE parked" -> MachineRoutes.discard(apiRequest, system);
+      case "PUT parked" -> ParkedWorkRoutes.retry(apiRequest, system);
+      case "DELETE parked" -> ParkedWorkRoutes.discard(apiRequest, system);
+      case "PUT command" -> MachineRoutes.sendCommand(apiRequest);
       case "DELETE type" -> MachineRoutes.removeType(apiRequest);
       case "DELETE lock" -> MachineRoutes.releaseLock(apiRequest, system);
       case "PUT skip" -> EntityHistory.skip(apiRequest);

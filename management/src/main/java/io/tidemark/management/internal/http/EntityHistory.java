@@ -73,7 +73,7 @@ final class EntityHistory {
   }
 
   private static CompletionStage<?> skipOfMachine(ApiRequest request, String topic) {
-    MachineRoutes.requireType(
+    MachineTypeClient.authorize(
         request, Operation.WRITE, topic.substring(TopicName.MACHINES.length()));
     if (!request.text("reader").startsWith(OUTBOX)) {
       throw request.wrong("reader", "outbox/NAME");

@@ -1,78 +1,82 @@
 package io.tidemark.management.internal.http;
 
 import akka.actor.typed.ActorSystem;
-import akka.http.javadsl.model.StatusCodes;
 import io.tidemark.common.Acl.Operation;
-import io.tidemark.internal.metadata.TopicImage;
-import io.tidemark.internal.protocol.RequiredPermission;
-import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.machine.Machines;
-import io.tidemark.machine.ParkedWork;
-import io.tidemark.machine.internal.RuntimeRequestSender;
+import io.tidemark.machine.internal.core.MachineTypeDescription;
+import io.tidemark.machine.internal.core.lists.ListPage;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineView;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.StoredValueFormatter;
+import io.tidemark.management.internal.status.ClusterView;
 import io.tidemark.recipes.Locks;
-import java.time.Duration;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 
-/** Shows machines, changes their parked work, removes a type, and frees a lock. */
+/** Shows state machines and their lists, sends operator commands, removes types and frees locks. */
 final class MachineRoutes {
-  /** Shorter than the wait of the page, so that it can show the reason. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(12);
+  private static final int PAGE_IDS = 50;
 
   private MachineRoutes() {}
 
-  static CompletionStage<?> inspect(ApiRequest request) {
-    TopicImage topic = requireType(request, Operation.READ, request.text("type"));
-    String id = name(request, "id");
-    long from = request.has("from") ? request.number("from", Long.MAX_VALUE) : -1;
-    return new RuntimeRequestSender(
-            request.node().standbys().client(topic.name())::call,
-            TIMEOUT,
-            (error, unknown, reason) -> new HttpException(StatusCodes.SERVICE_UNAVAILABLE, reason))
-        .call(
+  static CompletionStage<?> inspect(ApiRequest request, ClusterView cluster) {
+    MachineTypeClient type = MachineTypeClient.authorize(request, Operation.READ);
+    String id = request.name("id");
+    MachineView.Cursor from =
+        request.has("from")
+            ? MachineView.Cursor.parse(request.text("from"))
+            : MachineView.Cursor.NEWEST;
+    if (from == null) {
+      throw request.wrong("from", "the cursor that the previous page returned");
+    }
+    return type.read(
             "Reading machine '%s'".formatted(id),
-            SessionRequest.Kind.READ,
-            MachineView.request(id, from),
-            count -> MachineCall.partitionOf(id, count))
-        .thenApply(it -> Map.of("machine", MachineView.decode(it)));
+            type.partitionOf(id),
+            MachineView.request(id, from))
+        .thenCompose(it -> ParkedAtReceiverSearch.addTo(MachineView.decode(it), request, cluster))
+        .thenApply(it -> Map.of("machine", it));
   }
 
-  static CompletionStage<?> listParked(ApiRequest request, ActorSystem<?> system) {
-    return parked(request, Operation.READ, system).list().thenApply(it -> Map.of("parked", it));
+  /** With an ID, it asks the leader that would run a command for that state machine. */
+  static CompletionStage<?> describeType(ApiRequest request) {
+    MachineTypeClient type = MachineTypeClient.authorize(request, Operation.READ);
+    return type.read(
+            "Describing the type",
+            type.partitionOf(request.text("id")),
+            MachineTypeDescription.request())
+        .thenApply(MachineTypeDescription::decode);
   }
 
-  static CompletionStage<?> retry(ApiRequest request, ActorSystem<?> system) {
-    return parked(request, Operation.WRITE, system)
-        .retry(name(request, "id"), name(request, "key"))
-        .thenApply(it -> Map.of("found", it));
+  static CompletionStage<?> readList(ApiRequest request) {
+    MachineTypeClient type = MachineTypeClient.authorize(request, Operation.READ);
+    MachineCall call =
+        new ListPage.Request(
+                request.name("list"), request.text("prefix"), request.text("from"), PAGE_IDS)
+            .call();
+    String what = "Reading the list '%s'".formatted(request.text("list"));
+    return MachineTypeClient.all(
+            IntStream.range(0, type.topic.partitions())
+                .mapToObj(
+                    partition -> type.read(what, partition, call).thenApply(ListPage::decode)))
+        .thenApply(pages -> ListPage.merge(pages, PAGE_IDS))
+        .thenApply(page -> Map.of("ids", page.ids(), "next", page.hasMore() ? page.lastId() : ""));
   }
 
-  static CompletionStage<?> discard(ApiRequest request, ActorSystem<?> system) {
-    if (request.has("to")) {
-      return parked(request, Operation.WRITE, system)
-          .discardMessagesTo(name(request, "to"))
-          .thenApply(it -> Map.of("discarded", it));
-    }
-    return parked(request, Operation.WRITE, system)
-        .discard(name(request, "id"), name(request, "key"))
-        .thenApply(it -> Map.of("found", it));
-  }
-
-  private static String name(ApiRequest request, String parameter) {
-    try {
-      return MachineCall.checked(parameter, request.text(parameter));
-    } catch (IllegalArgumentException e) {
-      throw new HttpException(StatusCodes.BAD_REQUEST, e.getMessage());
-    }
-  }
-
-  private static ParkedWork parked(ApiRequest request, Operation operation, ActorSystem<?> system) {
-    requireType(request, operation, request.text("type"));
-    return Machines.get(system).parkedWork(request.text("type"));
+  static CompletionStage<?> sendCommand(ApiRequest request) {
+    MachineTypeClient type = MachineTypeClient.authorize(request, Operation.WRITE);
+    String id = request.name("id");
+    Payload json =
+        new Payload(
+            request.name("command"),
+            StandardCharsets.UTF_8.encode(request.has("json") ? request.text("json") : "{}"));
+    return type.change(
+            "Sending %s to machine '%s'".formatted(json.type(), id),
+            new MachineCall(MachineOperation.OPERATOR_COMMAND, id, "", json))
+        .thenApply(reply -> Map.of("reply", StoredValueFormatter.ofReply(reply)));
   }
 
   static CompletionStage<?> removeType(ApiRequest request) {
@@ -80,29 +84,16 @@ final class MachineRoutes {
     return RepairRoutes.send(
         request,
         new ControllerRequest.RemoveMachineType(
-            type, requireType(request, Operation.DELETE, type).id()));
+            type, MachineTypeClient.authorize(request, Operation.DELETE).topic.id()));
   }
 
   static CompletionStage<?> releaseLock(ApiRequest request, ActorSystem<?> system) {
-    requireType(request, Operation.WRITE, "locks");
+    MachineTypeClient.authorize(request, Operation.WRITE, "locks");
     if (!request.has("name")) {
       throw request.wrong("name", "that of a lock");
     }
     return Locks.get(system)
         .forceRelease(request.text("name"))
         .thenApply(former -> Map.of("released", former.stream().toList()));
-  }
-
-  /** Only authorized callers learn whether the type exists. */
-  static TopicImage requireType(ApiRequest request, Operation operation, String type) {
-    request.require(RequiredPermission.topic(operation, TopicName.MACHINES + type));
-    TopicImage topic =
-        request.node().broker().image().topicsByName().get(TopicName.MACHINES + type);
-    if (topic == null) {
-      throw new HttpException(
-          StatusCodes.NOT_FOUND,
-          "Machine type '%s' does not exist; 'tidemark status' lists the types".formatted(type));
-    }
-    return topic;
   }
 }

@@ -1,8 +1,12 @@
 package io.tidemark.management.internal.status;
 
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.machine.internal.core.MachinesStatus;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.ToLongFunction;
 
 /**
@@ -32,27 +36,48 @@ public record MachineSummary(
             .filter(it -> it.report() != null)
             .flatMap(it -> it.report().machines().stream())
             .toList();
+    List<MachineReplicaReport> leaders = leadersOf(view);
     return view.image().topicsById().values().stream()
         .map(it -> it.name())
         .filter(it -> it.startsWith(TopicName.MACHINES))
         .sorted()
-        .map(topic -> of(view, topic, reported))
+        .map(topic -> of(view, topic, reported, leaders))
         .toList();
   }
 
+  /** Returns one report per led partition, although a replaced leader may still claim to lead. */
+  public static List<MachineReplicaReport> leadersOf(ClusterView view) {
+    Map<PartitionId, MachineReplicaReport> leaders = new LinkedHashMap<>();
+    view.peers()
+        .forEach(
+            (node, peer) -> {
+              if (peer.report() == null) {
+                return;
+              }
+              for (MachineReplicaReport replica : peer.report().machines()) {
+                PartitionState state = view.image().partitions().get(replica.partition());
+                if (replica.leads() && state != null) {
+                  leaders.merge(
+                      replica.partition(),
+                      replica,
+                      (other, own) -> state.leader() == node ? own : other);
+                }
+              }
+            });
+    return List.copyOf(leaders.values());
+  }
+
   private static MachineSummary of(
-      ClusterView view, String topic, List<MachineReplicaReport> reported) {
+      ClusterView view,
+      String topic,
+      List<MachineReplicaReport> reported,
+      List<MachineReplicaReport> allLeaders) {
     var partitions = view.image().partitionsOf(topic);
     List<MachineReplicaReport> replicas =
         reported.stream().filter(it -> partitions.contains(it.partition())).toList();
-    // A replaced leader may still report that it leads, so each partition counts once.
     List<MachinesStatus> leaders =
-        partitions.stream()
-            .flatMap(
-                id ->
-                    replicas.stream()
-                        .filter(it -> it.leads() && it.partition().equals(id))
-                        .limit(1))
+        allLeaders.stream()
+            .filter(it -> partitions.contains(it.partition()))
             .map(MachineReplicaReport::state)
             .toList();
     return new MachineSummary(

@@ -8,6 +8,17 @@ function loadRights(query) {
   api('rights', query).then(allow, () => allow({}));
 }
 
+const repairRights = new Map();
+
+/** It is false until the server has answered, and the next refresh then shows the buttons. */
+function mayRepair(type) {
+  if (!repairRights.has(type)) {
+    repairRights.set(type, false);
+    api('rights', {type}).then(it => repairRights.set(type, it.machine), () => repairRights.delete(type));
+  }
+  return repairRights.get(type);
+}
+
 function confirmed(question, effect, verb) {
   show('question', question);
   show('effect', effect);
@@ -52,8 +63,28 @@ async function changeWork(query, method, outcome) {
   return found ? outcome : 'This work is no longer parked.';
 }
 
+/** The server changes one page of the work in each request. */
+async function changeAll(query, method, verb) {
+  let count = 0;
+  let from = '';
+  const outcome = () => `${verb} ${number(count)} ${count === 1 ? 'item' : 'items'}`;
+  do {
+    const page = await api('parked', {...query, from}, method)
+      .catch(error => Promise.reject(error.refused ? Object.assign(error, {message: `${outcome()} before this error: ${error.message}`}) : error));
+    count += page.changed;
+    from = page.next;
+    showOutcome('INFO', `${outcome()} so far…`);
+  } while (from);
+  load();
+  return `${outcome()}.`;
+}
+
+const discardEffect = type => type === 'tidemark.jobs'
+  ? 'A discarded run is skipped, and its job continues with the next run.'
+  : 'Discarded work is never attempted again. If the state machine that made a call or sent a message has an onFailure handler for it, that handler runs.';
+
 async function discard(query) {
-  const effect = 'It is removed for good, and no machine gets a result for it. Messages behind it continue.';
+  const effect = discardEffect(query.type);
   if (await confirmed(`Discard ${query.key} of machine ${query.id}?`, effect, 'Discard')) run(() => changeWork(query, 'DELETE', 'The work is discarded.'));
 }
 
@@ -65,11 +96,22 @@ const CHANGES = {
   backup: () => run(backUp),
   retry: ({key}) => run(() => changeWork({...place.query, key}, 'PUT', 'The next attempt has started.')),
   discard: ({key}) => discard({...place.query, key}),
+  retryAll: ({type, cause}) => run(() => changeAll({type, cause}, 'PUT', 'Retried')),
+  discardAll: async ({type, cause, text}) => await confirmed('Discard all work with this cause?', `${text}\n\n${discardEffect(type)}`, 'Discard all')
+    && run(() => changeAll({type, cause}, 'DELETE', 'Discarded')),
 };
 
 addEventListener('click', ({target}) => {
   if (!document.body.classList.contains('changing')) CHANGES[target.dataset?.change]?.(target.dataset);
 });
+byId('send').onsubmit = async event => {
+  event.preventDefault();
+  const query = {type: place.query.type, id: place.query.id, command: event.target.command.value, json: event.target.json.value};
+  if (await confirmed(`Send ${query.command} to ${query.type} ${query.id}?`, query.json, 'Send')) {
+    await run(() => api('command', query, 'PUT').then(it => `${query.command} has run. Its reply is ${it.reply}`));
+    load();
+  }
+};
 byId('reset').to.onchange = ({target}) => target.form.time.disabled = target.value !== 'time';
 byId('reset').onsubmit = async event => {
   event.preventDefault();

@@ -23,7 +23,7 @@ async function api(name, query = {}, method = 'GET') {
     else headers[`tidemark-parameter-${index}`] = btoa(String.fromCharCode(...new TextEncoder().encode(`${key}=${value}`)));
   });
   const url = `${location.origin}${location.pathname.replace(/\/$/, '')}/api/${name}?${short}`;
-  const signal = AbortSignal.timeout(method !== 'GET' || ['records', 'entity', 'machine', 'parked'].includes(name) ? SEARCH_TIMEOUT_MS : STATUS_TIMEOUT_MS);
+  const signal = AbortSignal.timeout(method !== 'GET' || ['records', 'entity', 'machine', 'parked', 'list', 'type'].includes(name) ? SEARCH_TIMEOUT_MS : STATUS_TIMEOUT_MS);
   const response = await fetch(url, {method, headers, signal});
   const body = await response.json().catch(() => ({error: `The server answers with status ${response.status}`}));
   if (body.error) throw Object.assign(new Error(body.error), {refused: true, status: response.status});
@@ -117,15 +117,31 @@ async function loadHistory(at) {
   offer('next', next > 0 && {from: next});
 }
 
+/** Returns the content, the note below it, and the cursor of the next page. */
+async function machinePage(query) {
+  if (query.id) {
+    const {machine} = await api('machine', query);
+    return [machineView(machine), 'The timeline shows what compaction has left in the log.', machine.timeline.older];
+  } else if (query.list) {
+    const {ids, next} = await api('list', query);
+    return [idList(query.type, ids), `IDs on this page: ${number(ids.length)}`, next];
+  }
+  const {parked, next} = await api('parked', query);
+  return [parkedTable(query.type, parked), `Parked items${query.cause ? ' with this cause' : ''} on this page: ${number(parked.length)}`, next];
+}
+
 async function loadMachine(at) {
-  const {type, id} = at.query;
-  if (!type) return show('note', 'Choose a type. Without an ID, you get its parked work.');
-  const {machine, parked} = await api(id ? 'machine' : 'parked', {...at.query, from: at.cursor ?? ''});
+  if (!at.query.type) return show('note', 'Choose a type. Without an ID, you get its parked work and its lists.');
+  const [[content, note, next], declared] = await Promise.all([machinePage({...at.query, from: at.cursor ?? ''}), at.declared ?? api('type', at.query)]);
   if (at !== place) return;
-  show('table', id ? machineView(machine) : parkedTable(type, parked));
-  show('note', id ? 'Compaction removes the events before a snapshot, unless the type retains them.' : `Parked work: ${number(parked.length)} listed.`);
+  // Only once, because a refresh must not replace the JSON that the operator is typing.
+  if (!at.declared) showCommands(at.query.id ? declared.commands : {});
+  at.declared = declared;
+  show('tabs', typeTabs(at.query, declared.lists));
+  show('table', content);
+  show('note', note);
   offer('previous', at.pages.length > 0 && {cursor: at.pages.at(-1), pages: at.pages.slice(0, -1)});
-  offer('next', machine?.older >= 0 && {cursor: machine.older, pages: [...at.pages, at.cursor]});
+  offer('next', next && {cursor: next, pages: [...at.pages, at.cursor]});
 }
 
 async function loadLevels(at) {
@@ -154,12 +170,14 @@ function navigate() {
   const view = Object.hasOwn(TITLES, name) ? name : 'partitions';
   const query = Object.fromEntries(new URLSearchParams(parameters));
   document.querySelectorAll('[data-views]').forEach(it => it.hidden = !it.dataset.views.split(' ').includes(view));
-  document.querySelectorAll('nav a').forEach(it => it.setAttribute('aria-current', it.hash.startsWith(`#${view}`) && 'page'));
+  document.querySelectorAll('header nav a').forEach(it => it.setAttribute('aria-current', it.hash.startsWith(`#${view}`) && 'page'));
   document.querySelectorAll('#search input, #lookup input, #inspect input, #filter').forEach(it => it.value = query[it.name] ?? '');
-  show('title', `${TITLES[view]} ${query.id ?? ''}`);
-  ['table', 'note', 'error', 'outcome'].forEach(id => show(id));
+  show('title', view === 'machine' && !query.id ? 'Machines' : `${TITLES[view]} ${query.id ?? ''}`);
+  document.body.dataset.view = view;
+  showCommands({});
+  ['table', 'tabs', 'note', 'error', 'outcome'].forEach(id => show(id));
   ['fold', 'previous', 'next'].forEach(id => offer(id, null));
-  move({view, query, from: 0, cursor: null, pages: [], fold: true});
+  move({view, query, from: 0, cursor: null, pages: [], fold: true, declared: null});
   loadRights({group: query.id ?? '', type: query.type ?? ''});
 }
 

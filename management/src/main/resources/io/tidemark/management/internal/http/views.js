@@ -12,13 +12,22 @@ function showHeadline(tone, summary, detail) {
 
 const eventItem = ({severity, timeMs, text}) => el(`li.${severity}`, el('time', time(timeMs)), text);
 
+function problemItem({severity, summary, text, advice, work}) {
+  if (!work) return el('li', pill(severity, severity), el('div', el('b', text), el('p.muted', advice)));
+  const details = text.slice(summary.length);
+  const subject = {type: work.type, cause: work.cause};
+  return el('li', pill(severity, severity),
+    el('div', el('b', summary), details, el('p.muted.advice', advice)),
+    el('span.repair', link('Show', 'machine', subject), mayRepair(work.type) && [
+      changeButton('Retry all', 'retryAll', subject), changeButton('Discard all…', 'discardAll', {...subject, text})]));
+}
+
 function showStatus({healthy, summary, problems, reportedBy, featureLevel, counts, nodes, events, failovers, machines}) {
   const worst = problems.some(it => it.severity === 'CRITICAL') ? 'CRITICAL' : 'WARNING';
   showHeadline(healthy ? 'GOOD' : worst, summary,
     `${number(counts.offline)} offline · ${number(counts.underMinIsr)} under min ISR · ${number(counts.underReplicated)} under-replicated`);
   show('source', `Live from node ${reportedBy} · feature level ${featureLevel} · ${time(Date.now())}`);
-  show('problems', problems.map(it =>
-    el('li', pill(it.severity, it.severity), el('div', el('b', it.text), el('p.muted', it.advice)))));
+  show('problems', problems.map(problemItem));
   show('nodes', nodes.map(nodeCard));
   show('events', events.map(eventItem));
   show('type-names', machines.map(it => el('option', it.type)));

@@ -7,23 +7,27 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.text.EscapingPrinter;
+import io.tidemark.machine.internal.core.MachineTypeDescription;
+import io.tidemark.machine.internal.core.ParkedWorkPage;
 import io.tidemark.machine.internal.core.model.MachineView;
+import io.tidemark.management.internal.status.QuantityFormatter;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Shows a state machine, and retries or discards its parked work. */
+/** Inspects and repairs state machines through the dashboard's API. */
 @Command(
     name = "machine",
     mixinStandardHelpOptions = true,
     versionProvider = VersionProvider.class,
     description = {
-      "Shows a state machine: its state, timers, calls, messages and events. Without an ID, it lists the type's parked work.",
-      "To retry or discard, the node must allow changes (node --http-allow-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+      "Shows a state machine's state, what it is waiting for, and its timeline. Without an ID, it lists the type's parked work.",
+      "To retry, discard or send a command, the node must allow changes (node --http-allow-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
     })
 public final class MachineCommand implements Callable<Integer> {
   @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
@@ -44,7 +48,8 @@ public final class MachineCommand implements Callable<Integer> {
   @Option(
       names = "--discard",
       paramLabel = "KEY",
-      description = "Removes this parked work for good, without a result. Can be repeated.")
+      description =
+          "Removes this parked work for good, and runs its onFailure handler. Can be repeated.")
   private String[] discard = {};
 
   @Option(
@@ -54,54 +59,197 @@ public final class MachineCommand implements Callable<Integer> {
   private String receiver = "";
 
   @Option(
+      names = "--cause",
+      paramLabel = "CAUSE",
+      description = "Selects the parked work with this cause. 'tidemark status' prints the causes.")
+  private String cause = "";
+
+  @Option(names = "--retry-all", description = "Retries all work that --cause selects.")
+  private boolean retryAll;
+
+  @Option(names = "--discard-all", description = "Discards all work that --cause selects.")
+  private boolean discardAll;
+
+  @Option(names = "--describe", description = "Prints the type's lists and operator commands.")
+  private boolean describe;
+
+  @Option(
+      names = "--list",
+      paramLabel = "NAME",
+      description = "Prints a page of the IDs in a list that the type has declared.")
+  private String list = "";
+
+  @Option(
+      names = "--prefix",
+      paramLabel = "TEXT",
+      description = "Restricts --list to the IDs that start with this text.")
+  private String prefix = "";
+
+  @Option(
+      names = "--send",
+      paramLabel = "COMMAND",
+      description =
+          "Sends a command that the type has declared for operators, and prints the reply.")
+  private String command = "";
+
+  @Option(
+      names = "--body",
+      paramLabel = "JSON",
+      description = "The fields of the command for --send. The default is {}.")
+  private String body = "";
+
+  @Option(
       names = "--from",
-      paramLabel = "OFFSET",
-      description = "Shows older events, from the offset that the last page named.")
+      paramLabel = "CURSOR",
+      description = "Shows the next page, from the cursor that the previous page printed.")
   private String from = "";
 
   @Option(
       names = "--json",
-      description = "Prints one line of JSON; without an ID, one for each item.")
+      description = "Prints one line of JSON; for parked work or a list, one line for each item.")
   private boolean json;
 
   @Override
   public Integer call() throws IOException {
-    if (!receiver.isEmpty()) {
-      return discardMessages();
-    }
-    if (retry.length + discard.length > 0) {
-      if (id.isEmpty()) {
-        throw new CommandLine.ParameterException(
-            spec.commandLine(), "--retry and --discard need the machine's ID");
-      }
+    boolean changesKeys = retry.length + discard.length > 0;
+    checkOptions(changesKeys);
+    if (changesKeys) {
       return change("PUT", retry, "Retrying") + change("DELETE", discard, "Discarded") == 0 ? 0 : 1;
-    }
-    if (id.isEmpty()) {
-      JsonNode parked = api.call("GET", path("parked"), "parked");
-      parked.forEach(json ? EscapingPrinter.out()::println : MachineCommand::printParked);
-      EscapingPrinter.err().printf("Parked work of type '%s': %s listed%n", type, parked.size());
-      return 0;
-    }
-    JsonNode machine = api.call("GET", path("machine") + "&from=" + encode(from), "machine");
-    if (json) {
-      EscapingPrinter.out().println(machine);
+    } else if (retryAll || discardAll) {
+      return changeAll() > 0 ? 0 : 1;
+    } else if (!receiver.isEmpty()) {
+      JsonNode count = api.call("DELETE", path("parked") + "&to=" + encode(receiver), "discarded");
+      EscapingPrinter.out()
+          .printf("Discarded %s messages to type '%s'%n", count.asLong(), receiver);
+    } else if (!command.isEmpty()) {
+      String query = "&command=%s&json=%s".formatted(encode(command), encode(body));
+      JsonNode answer = api.request("PUT", path("command") + query, "reply");
+      EscapingPrinter.out()
+          .println(json ? answer.toString() : "Reply: " + answer.get("reply").asText());
+    } else if (describe) {
+      showType();
+    } else if (!list.isEmpty()) {
+      showList();
+    } else if (id.isEmpty()) {
+      showParked();
     } else {
-      printMachine(
-          new ObjectMapper()
-              .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-              .treeToValue(machine, MachineView.class));
+      showMachine();
     }
     return 0;
   }
 
-  private int discardMessages() throws IOException {
-    if (!id.isEmpty() || retry.length + discard.length > 0) {
-      throw new CommandLine.ParameterException(
-          spec.commandLine(), "--discard-messages-to concerns all machines; give no ID and no key");
+  /** Ignoring an option could make a discard affect more work than the operator has meant. */
+  private void checkOptions(boolean changesKeys) {
+    long forOne = countTrue(changesKeys, !command.isEmpty());
+    long forType = countTrue(!cause.isEmpty(), !receiver.isEmpty(), !list.isEmpty(), describe);
+    require(
+        forOne + forType <= 1 && !(retryAll && discardAll),
+        "These options cannot be combined; choose one action");
+    require(forOne == 0 || !id.isEmpty(), "--retry, --discard and --send need the machine's ID");
+    require(
+        forType == 0 || id.isEmpty(),
+        "--cause, --list, --describe and --discard-messages-to concern the whole type; give no ID");
+    require(
+        !(retryAll || discardAll) || !cause.isEmpty(),
+        "--retry-all and --discard-all need --cause");
+    require(prefix.isEmpty() || !list.isEmpty(), "--prefix needs --list");
+    require(body.isEmpty() || !command.isEmpty(), "--body needs --send");
+  }
+
+  private static long countTrue(Boolean... conditions) {
+    return Stream.of(conditions).filter(it -> it).count();
+  }
+
+  private void require(boolean condition, String message) {
+    if (!condition) {
+      throw new CommandLine.ParameterException(spec.commandLine(), message);
     }
-    JsonNode count = api.call("DELETE", path("parked") + "&to=" + encode(receiver), "discarded");
-    EscapingPrinter.out().printf("Discarded %s messages to type '%s'%n", count.asLong(), receiver);
-    return 0;
+  }
+
+  private long changeAll() throws IOException {
+    long changed = 0;
+    String cursor = from;
+    try {
+      do {
+        JsonNode page = api.request(retryAll ? "PUT" : "DELETE", parkedPath(cursor), "changed");
+        changed += page.get("changed").asLong();
+        cursor = page.get("next").asText();
+      } while (!cursor.isEmpty());
+    } finally {
+      // After a failure, too, the operator must learn that the earlier pages were changed.
+      EscapingPrinter.out()
+          .printf(
+              "%s %s with cause %s%n",
+              retryAll ? "Retried" : "Discarded", QuantityFormatter.count(changed, "item"), cause);
+    }
+    return changed;
+  }
+
+  private void showType() throws IOException {
+    JsonNode answer = api.request("GET", path("type"), "lists");
+    print(
+        answer,
+        MachineTypeDescription.class,
+        it -> {
+          EscapingPrinter.out()
+              .println("Lists: " + (it.lists().isEmpty() ? "none" : String.join(", ", it.lists())));
+          EscapingPrinter.out()
+              .println("Operator commands:" + (it.commands().isEmpty() ? " none" : ""));
+          it.commands()
+              .forEach(
+                  (name, template) -> EscapingPrinter.out().printf("  %s %s%n", name, template));
+        });
+  }
+
+  private void showList() throws IOException {
+    String query =
+        "&list=%s&prefix=%s&from=%s".formatted(encode(list), encode(prefix), encode(from));
+    JsonNode page = api.request("GET", path("list") + query, "ids");
+    page.get("ids")
+        .forEach(it -> EscapingPrinter.out().println(json ? it.toString() : it.asText()));
+    printCursor(page.get("next"));
+  }
+
+  private void showParked() throws IOException {
+    JsonNode page = api.request("GET", parkedPath(from), "parked");
+    for (JsonNode item : page.get("parked")) {
+      print(item, ParkedWorkPage.Item.class, MachineViewPrinter::printParked);
+    }
+    EscapingPrinter.err()
+        .printf("Parked work of type '%s': %s listed%n", type, page.get("parked").size());
+    printCursor(page.get("next"));
+  }
+
+  private void showMachine() throws IOException {
+    JsonNode machine = api.call("GET", path("machine") + "&from=" + encode(from), "machine");
+    print(machine, MachineView.class, MachineViewPrinter::printMachine);
+    printCursor(machine.at("/timeline/older"));
+  }
+
+  private <T> void print(JsonNode value, Class<T> form, Consumer<T> asText) throws IOException {
+    if (json) {
+      EscapingPrinter.out().println(value);
+    } else {
+      asText.accept(Json.MAPPER.treeToValue(value, form));
+    }
+  }
+
+  /** Created on first use, because every run of the command line constructs this command. */
+  private static final class Json {
+    static final ObjectMapper MAPPER =
+        new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+  }
+
+  /** The cursor of a list is an ID that a client has chosen, so it is quoted for the shell. */
+  private static void printCursor(JsonNode next) {
+    if (!next.asText().isEmpty()) {
+      EscapingPrinter.err()
+          .printf("For the next page, add --from='%s'%n", next.asText().replace("'", "'\"'\"'"));
+    }
+  }
+
+  private String parkedPath(String cursor) {
+    return path("parked") + "&cause=" + encode(cause) + "&from=" + encode(cursor);
   }
 
   private String path(String name) {
@@ -121,69 +269,5 @@ public final class MachineCommand implements Callable<Integer> {
       }
     }
     return missing;
-  }
-
-  private static void printParked(JsonNode it) {
-    print(
-        "%s  %s  %s  attempt %s: %s"
-            .formatted(
-                it.get("machineId").asText(),
-                it.get("key").asText(),
-                it.get("command").asText(),
-                it.get("attempts").asLong(),
-                it.get("reason").asText()));
-  }
-
-  private static void printMachine(MachineView it) {
-    print(
-        it.problem().isEmpty()
-            ? "State: " + (it.stateType() + " " + it.state()).strip()
-            : "The state is not shown: " + it.problem());
-    EscapingPrinter.out()
-        .printf("%nTimers, calls and messages:%s%n", it.work().isEmpty() ? " none" : "");
-    it.work().forEach(MachineCommand::printWork);
-    if (it.hasMoreWork()) {
-      print("  and more");
-    }
-    EscapingPrinter.out()
-        .printf("%nEvents in the log, newest first:%s%n", it.events().isEmpty() ? " none" : "");
-    for (MachineView.Event event : it.events()) {
-      print(
-          "  %s  %s  %s %s"
-              .formatted(
-                  event.number(),
-                  Instant.ofEpochMilli(event.timeMs()),
-                  event.type(),
-                  event.value()));
-    }
-    if (it.older() >= 0) {
-      print("  for older ones, add --from " + it.older());
-    }
-  }
-
-  private static void printWork(MachineView.Work it) {
-    MachineView.Progress progress = it.progress();
-    String other = it.otherId().isEmpty() ? "" : " %s '%s'".formatted(it.otherType(), it.otherId());
-    print("  %s%s: %s %s".formatted(it.name(), other, it.type(), it.value()));
-    String status =
-        progress.attempts() == 0
-            ? "pending"
-            : "PARKED after attempt %s, key '%s'".formatted(progress.attempts(), it.key());
-    print(
-        "    "
-            + status
-            + time(", stored ", progress.sinceMs())
-            + time(", runs ", progress.dueMs()));
-    progress.reason().lines().forEach(line -> print("    " + line));
-    progress.trace().lines().forEach(line -> print("      " + line));
-  }
-
-  private static String time(String label, long ms) {
-    return ms < 0 ? "" : label + Instant.ofEpochMilli(ms);
-  }
-
-  /** IDs, values and reasons may have any characters, also those that control a terminal. */
-  private static void print(String line) {
-    EscapingPrinter.out().println(line);
   }
 }

@@ -28,6 +28,11 @@ final class StatusFormatter {
     for (Problem problem : status.problems()) {
       lines.add("%-9s %s".formatted(problem.severity(), problem.text()));
       lines.add("%-9s What to do: %s".formatted("", problem.advice()));
+      if (problem.work() != null) {
+        lines.add(
+            "%-9s List it with 'tidemark machine %s --cause %s', and add --retry-all or --discard-all."
+                .formatted("", problem.work().type(), problem.work().cause()));
+      }
       lines.add("");
     }
     // Nodes without storage have long ids.

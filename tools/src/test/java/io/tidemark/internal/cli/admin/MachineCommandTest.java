@@ -20,6 +20,8 @@ import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -46,6 +48,7 @@ class MachineCommandTest {
   private static final String GONE = "gone & a=b+" + "語".repeat(989);
 
   private String at;
+  private String type = "billing";
 
   private static MachineType<Charged, Long> newer(boolean hasBug) {
     return OLDER
@@ -88,13 +91,16 @@ class MachineCommandTest {
   }
 
   private String run(int exitCode, String... options) {
+    Stream<String> all = Stream.concat(Stream.of("machine", "--at", at, type), Stream.of(options));
+    return execute(code -> assertEquals(exitCode, code), all.toArray(String[]::new));
+  }
+
+  private static String execute(IntConsumer exitCode, String... arguments) {
     PrintStream usual = System.out;
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
     System.setOut(new PrintStream(printed, true, UTF_8));
     try {
-      Stream<String> all =
-          Stream.concat(Stream.of("machine", "--at", at, "billing"), Stream.of(options));
-      assertEquals(exitCode, Main.execute(all.toArray(String[]::new)));
+      exitCode.accept(Main.execute(arguments));
     } finally {
       System.setOut(usual);
     }
@@ -104,6 +110,53 @@ class MachineCommandTest {
   private void assertShows(String id, String... texts) {
     String shown = run(0, id);
     assertTrue(Stream.of(texts).allMatch(shown::contains), shown);
+  }
+
+  @Test
+  void an_operator_pages_through_a_list_sends_a_command_and_discards_by_cause() {
+    type = "invoices";
+    MachineSet<?, Long> invoices =
+        deploy(
+            MachineType.<Charged, Long>of(type, 0L)
+                .onCommand(
+                    Plan.class,
+                    (count, it, effect) ->
+                        effect
+                            .persist(new Charged())
+                            .startTimer("pay", new Charge(), Duration.ofMillis(it.delayMs()))
+                            .thenReply(after -> after))
+                .onCommand(
+                    Charge.class,
+                    (count, it, effect) -> {
+                      throw new IllegalStateException("cannot charge " + effect.machineId());
+                    })
+                .onEvent(Charged.class, (count, it) -> count + 1)
+                .withList("all", count -> true)
+                .withOperatorCommand(Plan.class));
+    List<String> ids = IntStream.range(100, 300).mapToObj(it -> "i" + it).toList();
+    ids.stream().map(id -> invoices.refFor(id).ask(new Plan(0))).toList().forEach(it -> join(it));
+
+    assertThat(run(0, "--describe")).contains("Lists: all", "Plan {\"delayMs\":0}");
+    assertThat(run(0, "--list", "all").lines()).isEqualTo(ids.subList(0, 50));
+    assertThat(run(0, "--list", "all", "--from=i149").lines()).isEqualTo(ids.subList(50, 100));
+    assertThat(run(0, "--list", "all", "--prefix", "i29").lines()).hasSize(10);
+    assertThat(run(0, "i100", "--send", "Plan", "--body", "{\"delayMs\": 3600000}"))
+        .contains("Reply: 2");
+    run(1, "i100", "--send", "Charge");
+
+    String status =
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(
+                () -> execute(code -> {}, "status", "--at", at),
+                it -> it.contains("199 timers (Charge) of type 'invoices'"));
+    String cause = status.replaceAll("(?s).*invoices --cause (\\w+).*", "$1");
+    run(Main.USAGE, "--discard-all");
+    run(Main.USAGE, "i101", "--cause", cause, "--discard-all");
+    assertThat(run(0, "--cause", cause)).contains("cannot charge");
+    assertThat(run(0, "--cause", cause, "--retry-all")).contains("Retried 199 items");
+    assertThat(run(0, "--cause", cause, "--discard-all")).contains("Discarded 199 items");
+    assertShows("i101", "Waiting for: nothing", "timer 'pay' discarded by an operator");
   }
 
   @Test
@@ -140,7 +193,7 @@ class MachineCommandTest {
       await().atMost(Duration.ofMinutes(1)).until(() -> join(fixed.refFor(id).ask(new Get())) == 1);
     }
     awaitParked(0);
-    assertShows("ann", "messages: none", "Charged {}");
+    assertShows("ann", "Waiting for: nothing", "Charged {}", "timer 'pay' fired");
     assertThat(run(0, "ann", "--json")).contains("\"state\":\"1\"");
     assertEquals(0, join(fixed.refFor(GONE).ask(new Get())));
   }

@@ -10,6 +10,9 @@ import java.util.List;
  * How an external call has ended. Every call ends with exactly one tombstone, whose header holds
  * this value, so that operators can see finished calls for as long as the log has them.
  *
+ * <p>The tombstone of a timer or a parked message has this header only if the work was cancelled or
+ * discarded instead of being run.
+ *
  * @param detail the beginning of the failure's description; otherwise empty
  */
 public record ExternalCallEnding(Kind kind, String detail) {
@@ -41,7 +44,7 @@ public record ExternalCallEnding(Kind kind, String detail) {
         new Header(HEADER, new FieldWriter().number(KINDS.indexOf(kind)).text(detail).toBuffer()));
   }
 
-  /** Returns null unless the headers belong to the tombstone of a call. */
+  /** Returns null if the headers contain no ending. */
   public static ExternalCallEnding in(List<Header> headers) {
     if (headers.isEmpty() || !headers.get(0).key().equals(HEADER)) {
       return null;

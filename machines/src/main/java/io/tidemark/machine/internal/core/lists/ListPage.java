@@ -7,6 +7,7 @@ import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.Payload;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 
 /** Some IDs of a list in one partition, in their order. It has at least one if more follow. */
 public record ListPage(List<String> ids, boolean hasMore) {
@@ -24,6 +25,24 @@ public record ListPage(List<String> ids, boolean hasMore) {
       return new Request(
           call.id(), in.text(), in.text(), (int) Math.max(1, Math.min(MAX_IDS, in.number())));
     }
+  }
+
+  /** Merges the pages that all partitions have returned for the same request. */
+  public static ListPage merge(List<ListPage> pages, int limit) {
+    List<String> all = pages.stream().flatMap(it -> it.ids.stream()).sorted().toList();
+    // A page of long IDs ends early, and going beyond its end would skip that partition's next IDs.
+    Optional<String> end =
+        pages.stream().filter(ListPage::hasMore).map(ListPage::lastId).min(String::compareTo);
+    List<String> first =
+        all.stream()
+            .takeWhile(id -> end.isEmpty() || id.compareTo(end.get()) <= 0)
+            .limit(limit)
+            .toList();
+    return new ListPage(first, end.isPresent() || first.size() < all.size());
+  }
+
+  public String lastId() {
+    return ids.get(ids.size() - 1);
   }
 
   Payload encode() {

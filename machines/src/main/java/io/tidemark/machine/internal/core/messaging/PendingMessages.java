@@ -92,7 +92,7 @@ public final class PendingMessages {
     return MachineRecords.key(KIND, "", type);
   }
 
-  static boolean isMessage(Record record) {
+  public static boolean isMessage(Record record) {
     return record.headers().get(0).key().equals(KeepFromHeader.KEEP_ALL);
   }
 

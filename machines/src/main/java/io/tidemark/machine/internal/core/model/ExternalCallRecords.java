@@ -44,6 +44,10 @@ public final class ExternalCallRecords {
     return timerKey.startsWith(PREFIX);
   }
 
+  public static boolean isGenerated(String timerKey) {
+    return timerKey.startsWith(PREFIX + GENERATED);
+  }
+
   /** For the key of a timer's record. */
   public static boolean isRecordKey(ByteBuffer key) {
     String text = MachineRecords.text(key);

@@ -79,6 +79,18 @@ public interface MachineLogic<S> {
     return Map.of();
   }
 
+  /** Returns a JSON template for each command that operators may send, by the command's name. */
+  default Map<String, String> operatorCommands() {
+    return Map.of();
+  }
+
+  /**
+   * Turns an operator's JSON, whose type is a name from {@link #operatorCommands}, into a command.
+   */
+  default Payload readOperatorCommand(Payload json) {
+    throw new UnreadablePayloadException("type '%s' has no operator commands".formatted(name()));
+  }
+
   /** Returns whether the snapshot has the empty state, or one that is declared as a former one. */
   default boolean wasEmpty(Payload snapshot) {
     return matches(empty(), snapshot);

@@ -11,8 +11,6 @@ import java.util.List;
  *
  * @param problem why the state is not shown
  * @param work the parked work first
- * @param events the newest first
- * @param older the offset at which the next page of events begins; −1 at the end
  */
 public record MachineView(
     String stateType,
@@ -20,26 +18,73 @@ public record MachineView(
     String problem,
     List<Work> work,
     boolean hasMoreWork,
-    List<Event> events,
-    long older) {
+    Timeline timeline) {
+  /**
+   * A page of what has happened to the state machine.
+   *
+   * @param entries newest first
+   * @param hasGaps whether parts of the log were skipped, so that work that started or ended
+   *     without an event may be missing
+   * @param older the {@link Cursor} of the next page; empty on the last page
+   */
+  public record Timeline(List<Entry> entries, boolean hasGaps, String older) {}
 
-  /** Each part has a length, so a later release can add fields. */
-  public interface Part {
-    ByteBuffer encode();
+  /**
+   * Where a page of the timeline begins.
+   *
+   * @param link the offset of the page's newest event or snapshot; −1 if there is none
+   * @param before the page has only records below this offset
+   */
+  public record Cursor(long link, long before) {
+    public static final Cursor NEWEST = new Cursor(Long.MAX_VALUE, Long.MAX_VALUE);
+
+    /** Reads the result of {@link #toString}, and returns null for any other text. */
+    public static Cursor parse(String text) {
+      String[] parts = text.split("_", -1);
+      return text.matches("\\d{1,18}_-?\\d{1,18}")
+          ? new Cursor(Long.parseLong(parts[1]), Long.parseLong(parts[0]))
+          : null;
+    }
+
+    @Override
+    public String toString() {
+      return before + "_" + link;
+    }
   }
 
   /**
-   * @param number from 1
+   * One line of the timeline. Like {@link Work}, it is encoded with its length, so that a later
+   * release can add fields.
+   *
+   * @param kind "event", "message", "call" or "timer"
+   * @param action an event's sequence number, or what has happened, such as "'deadline' fired"
+   * @param otherType the type of a message's receiver or sender
    */
-  public record Event(long number, long timeMs, String type, String value) implements Part {
-    @Override
-    public ByteBuffer encode() {
-      return new FieldWriter().number(number).number(timeMs).text(type).text(value).toBuffer();
+  public record Entry(
+      long timeMs,
+      String kind,
+      String action,
+      String otherType,
+      String otherId,
+      String type,
+      String value) {
+    public Entry withValue(String text) {
+      return new Entry(timeMs, kind, action, otherType, otherId, type, text);
     }
 
-    static Event read(FieldReader all) {
+    public Entry with(String peerType, String peerId) {
+      return new Entry(timeMs, kind, action, peerType, peerId, type, value);
+    }
+
+    public ByteBuffer encode() {
+      FieldWriter out = new FieldWriter().number(timeMs).text(kind).text(action);
+      return out.text(otherType).text(otherId).text(type).text(value).toBuffer();
+    }
+
+    static Entry read(FieldReader all) {
       FieldReader in = new FieldReader(all.bytes());
-      return new Event(in.number(), in.number(), in.text(), in.text());
+      return new Entry(
+          in.number(), in.text(), in.text(), in.text(), in.text(), in.text(), in.text());
     }
   }
 
@@ -55,16 +100,14 @@ public record MachineView(
       String otherId,
       String type,
       String value,
-      Progress progress)
-      implements Part {
-    @Override
+      Progress progress) {
     public ByteBuffer encode() {
       FieldWriter out = new FieldWriter().text(name).text(key).text(otherType).text(otherId);
       out.text(type).text(value).number(progress.sinceMs).number(progress.dueMs);
       return out.number(progress.attempts).text(progress.reason).text(progress.trace).toBuffer();
     }
 
-    static Work read(FieldReader all) {
+    public static Work read(FieldReader all) {
       FieldReader in = new FieldReader(all.bytes());
       return new Work(
           in.text(),
@@ -85,18 +128,17 @@ public record MachineView(
    */
   public record Progress(long sinceMs, long dueMs, long attempts, String reason, String trace) {}
 
-  /**
-   * @param from {@link #older} of the page before; −1 for the newest events
-   */
-  public static MachineCall request(String id, long from) {
-    Payload position = new Payload("", new FieldWriter().number(from).toBuffer());
+  public static MachineCall request(String id, Cursor from) {
+    Payload position =
+        new Payload("", new FieldWriter().number(from.link).number(from.before).toBuffer());
     return new MachineCall(MachineOperation.INSPECT, id, "", position);
   }
 
   public Payload encode() {
     FieldWriter out = new FieldWriter().text(stateType).text(state).text(problem);
     out.list(work, (same, it) -> out.bytes(it.encode())).number(hasMoreWork ? 1 : 0);
-    out.list(events, (same, it) -> out.bytes(it.encode())).number(older);
+    out.list(timeline.entries, (same, it) -> out.bytes(it.encode()));
+    out.number(timeline.hasGaps ? 1 : 0).text(timeline.older);
     return new Payload("", out.toBuffer());
   }
 
@@ -108,7 +150,6 @@ public record MachineView(
         in.text(),
         in.list(Work::read),
         in.number() != 0,
-        in.list(Event::read),
-        in.number());
+        new Timeline(in.list(Entry::read), in.number() != 0, in.text()));
   }
 }

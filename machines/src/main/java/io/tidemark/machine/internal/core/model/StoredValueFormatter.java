@@ -17,6 +17,25 @@ public final class StoredValueFormatter {
     return content == null ? null : of(content, SHOWN_BYTES);
   }
 
+  /** Shows a command. For a result, it shows the request and the reply or the failure. */
+  public static String ofCommand(Payload command) {
+    if (!ResultCommand.isOne(command)) {
+      return of(command.bytes());
+    }
+    ResultCommand result = ResultCommand.of(command);
+    return of(result.request().bytes())
+        + " -> "
+        + (result.isFailure() ? result.failure().summary() : ofReply(result.reply()));
+  }
+
+  public static String ofReply(Payload reply) {
+    return switch (reply.type()) {
+      case "+" -> "Done";
+      case "-" -> "null";
+      default -> (reply.type() + " " + of(reply.bytes())).strip();
+    };
+  }
+
   public static String of(ByteBuffer content, int maxBytes) {
     byte[] bytes = new byte[Math.min(content.remaining(), maxBytes)];
     content.duplicate().get(bytes);

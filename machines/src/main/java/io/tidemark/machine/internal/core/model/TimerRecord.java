@@ -14,7 +14,8 @@ import java.nio.ByteBuffer;
  *
  * @param startedMs on the partition's {@code MonotonicClusterTime}
  * @param progress null unless the record holds an external call or its result
- * @param ending null unless the record is the tombstone of an external call
+ * @param ending null unless the record is the tombstone of an external call, or of other work that
+ *     was cancelled or discarded
  */
 public record TimerRecord(
     String id,

@@ -17,18 +17,21 @@ import java.util.Map;
  * at their next failure.
  */
 public final class ParkedWorkList {
+
   private static final int MAX_LISTED = 1_000;
   private static final long WARN_NANOS = 10_000_000_000L;
 
   private record Entry(ParkedWorkEntry work, String trace) {}
 
+  public final ParkedWorkIndex index;
   private final ReplicatedStateContext host;
   private final Map<Long, Entry> byOffset = new LinkedHashMap<>();
   private String lastReason = "";
   private String preferred = "";
   private long warnAt = Long.MIN_VALUE;
 
-  ParkedWorkList(ReplicatedStateContext host) {
+  ParkedWorkList(ReplicatedStateContext host, MachineTimers timers) {
+    this.index = new ParkedWorkIndex(timers);
     this.host = host;
   }
 
@@ -39,6 +42,11 @@ public final class ParkedWorkList {
     String reason = "%.4000s".formatted(failure.getMessage());
     // Many timers usually fail for one reason, and share its text.
     lastReason = reason.equals(lastReason) ? lastReason : reason;
+    // A call keeps its cause after its last attempt, when advice is appended to the reason.
+    boolean hasGivenUp =
+        timer != null && due.isEndless() && ExternalCallRecords.isFailedCall(timer);
+    index.failed(
+        due.offset(), timer, hasGivenUp ? timer.progress().lastFailure().message() : reason);
     Entry before = byOffset.get(due.offset());
     long attempts =
         timer != null && ExternalCallRecords.isFailedCall(timer)
@@ -94,8 +102,13 @@ public final class ParkedWorkList {
     return new Progress(-1, dueMs, due.failures(), reason, "");
   }
 
+  public boolean isListed(TimerIndexEntry due) {
+    return byOffset.containsKey(due.offset());
+  }
+
   void remove(TimerIndexEntry due) {
     byOffset.remove(due.offset());
+    index.remove(due.offset());
   }
 
   /** Null without one. */

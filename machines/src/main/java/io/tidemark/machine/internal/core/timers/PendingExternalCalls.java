@@ -82,7 +82,7 @@ public final class PendingExternalCalls {
   }
 
   /** Returns the offset of the first record of the work whose current record is at this offset. */
-  long firstOffsetOf(long offset) {
+  public long firstOffsetOf(long offset) {
     Origin origin = origins.get(offset);
     return origin == null ? offset : origin.offset();
   }

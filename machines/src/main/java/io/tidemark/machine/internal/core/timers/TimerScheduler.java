@@ -98,7 +98,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     this.stopwatch = stopwatch;
     this.timers = timers;
     this.runner = runner;
-    this.parked = new ParkedWorkList(host);
+    this.parked = new ParkedWorkList(host, timers);
     this.pace = new TimerThrottle(host, log, this::fireDue);
     this.reads = new TimerRecordReader(host, this::wasRead);
     this.calls = new ExternalCallScheduler(host, this, timers, runner, log.nextOffset());
@@ -338,8 +338,8 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
   }
 
   /**
-   * Retries or discards a parked timer. The reply says whether there was one. It is null if the
-   * request must wait for the log.
+   * Retries or discards a parked timer, provided that it has the cause in the payload's type, if
+   * any. The reply says whether there was one. It is null if the request must wait for the log.
    */
   public ByteBuffer change(MachineCall call) {
     boolean discards = call.operation() == MachineOperation.DISCARD_TIMER;
@@ -356,6 +356,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
             && call.key()
                 .equals(ParkedWorkEntry.shownKey(name, timers.calls.firstOffsetOf(due.offset())))
             && (due.failures() > 0 || (!discards && isDueTimer(due)))
+            && parked.index.hasCause(due.offset(), call.message().type())
             && !runner.isBehind(call.id(), call.key());
     if (isFound && discards) {
       if (ExternalCallRecords.isKey(name) || name.startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) {
@@ -365,7 +366,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
         }
         discard(TimerRecord.read(values.get(0)));
       } else {
-        cancel(key, List.of());
+        cancel(key, ExternalCallEnding.DISCARDED.headers());
       }
       host.warn(
           "discards the parked %s of machine '%s' on request"
@@ -379,7 +380,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
   /** Discards parked work. A state machine that awaits its result gets a failure instead (E18). */
   private void discard(TimerRecord work) {
     if (work.progress() == null) {
-      append(work.cancellation());
+      append(work.endedAs(ExternalCallEnding.DISCARDED));
       if (work.timer().key().startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) {
         runner.messageDiscarded(work);
       }
@@ -435,6 +436,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
   public void close() {
     isClosed = true;
     calls.close();
+    parked.index.clear();
     timers.reset();
   }
 }

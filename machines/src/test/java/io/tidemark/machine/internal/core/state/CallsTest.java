@@ -318,7 +318,10 @@ class CallsTest {
     assertEquals("call 'card'", ParkedWorkEntry.nameOf(own));
     assertEquals(
         own,
-        MachineView.decode(orders.read(MachineView.request("a", -1)).value()).work().get(0).key());
+        MachineView.decode(orders.read(MachineView.request("a", MachineView.Cursor.NEWEST)).value())
+            .work()
+            .get(0)
+            .key());
     assertTrue(discard(own));
     assertTrue(discard(parkedKey()));
     assertEnds("", 1);

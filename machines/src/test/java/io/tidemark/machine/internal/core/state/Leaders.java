@@ -66,7 +66,7 @@ public final class Leaders implements ExternalCallAttempts.Port {
   public String diskFull;
   public List<Integer> replicas = List.of(1);
   public MemoryBudget memory = MemoryBudget.unlimited();
-  ExternalCalls calls = ExternalCalls.none();
+  public ExternalCalls calls = ExternalCalls.none();
   Consumer<Runnable> callThreads = Runnable::run;
 
   @Override

@@ -3,14 +3,17 @@ package io.tidemark.machine.internal.core.timers;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.internal.core.HostedPartition;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MonotonicClusterTime;
 import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -22,7 +25,14 @@ class ParkedWorkListTest {
   ParkedWorkListTest() {
     HostedPartition<Integer> partition = new HostedPartition<>();
     partition.lead(MachineType.<Object, Integer>of("counter", 0));
-    parked = new ParkedWorkList(partition.host.parts.host);
+    var host = partition.host.parts.host;
+    parked =
+        new ParkedWorkList(
+            host,
+            new MachineTimers(
+                new MonotonicClusterTime(host),
+                host.memory(MemoryCategory.TIMERS),
+                new UUID(1, 2)));
   }
 
   private void failTimerOf(int machine) {

@@ -30,6 +30,8 @@ final class ClusterDiagnosis {
     checkQuorum(view, found);
     found.addAll(ReassignmentDiagnosis.of(view));
     found.addAll(RedundancyDiagnosis.of(view));
+    found.addAll(MachineDiagnosis.of(view));
+    found.addAll(ParkedWorkDiagnosis.of(view));
     checkBackups(view, found);
     if (counts.offline() > 0) {
       checkLosses(view.image(), found);

@@ -1,120 +1,149 @@
 package io.tidemark.management.internal.status.diagnosis;
 
-import static java.util.stream.Collectors.toSet;
-
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.machine.internal.core.MachinesStatus;
-import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.management.internal.status.ClusterView;
 import io.tidemark.management.internal.status.MachineReplicaReport;
 import io.tidemark.management.internal.status.NodeReport;
 import io.tidemark.management.internal.status.QuantityFormatter;
 import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
-/** Finds the problems of one node's state machines, at most one of each kind. A pure core. */
+/**
+ * Finds the problems of state machines, other than parked work. A faulty release usually affects
+ * every node in the same way, so each problem is reported once per type and names its nodes.
+ */
 final class MachineDiagnosis {
   private static final long BLOCKED_MS = 10_000;
 
   /** An application may need this time from the start of its node until it starts its types. */
   private static final long START_MS = 30_000;
 
+  private record Replica(int node, MachineReplicaReport report) {
+    MachinesStatus state() {
+      return report.state();
+    }
+  }
+
   private MachineDiagnosis() {}
 
-  static List<Problem> of(ClusterView view, int node, NodeReport report) {
+  static List<Problem> of(ClusterView view) {
+    List<Replica> replicas = new ArrayList<>();
+    Map<String, List<Integer>> notStarted = new TreeMap<>();
+    for (int node : view.image().brokers().keySet()) {
+      NodeReport report = view.peer(node).report();
+      if (report != null) {
+        report.machines().forEach(it -> replicas.add(new Replica(node, it)));
+        typesNotStarted(view, node, report)
+            .forEach(type -> notStarted.computeIfAbsent(type, it -> new ArrayList<>()).add(node));
+      }
+    }
     List<Problem> found = new ArrayList<>();
-    first(report, it -> it.state().unavailable() > 0)
-        .map(
-            it ->
-                Kind.MACHINE_FAILED
-                    .of(
-                        "Node %s cannot serve %s of type '%s'.",
-                        node,
-                        QuantityFormatter.count(it.state().unavailable(), "machine"),
-                        it.state().type())
-                    .withData(example(it)))
-        .ifPresent(found::add);
-    first(report, it -> it.state().divergences() > 0)
-        .map(
-            it ->
-                Kind.MACHINE_DIVERGED
-                    .of(
-                        "On node %s, machines of type '%s' differed from the leader's in %s.",
-                        node,
-                        it.state().type(),
-                        QuantityFormatter.count(it.state().divergences(), "comparison"))
-                    .withData(example(it)))
-        .ifPresent(found::add);
-    first(report, it -> it.state().parked() > 0)
-        .map(it -> parked(node, it.state(), report))
-        .ifPresent(found::add);
-    first(report, it -> !it.state().messages().waiting().isEmpty())
-        .map(it -> waiting(node, it.state()))
-        .ifPresent(found::add);
-    first(report, it -> it.silentMs() > BLOCKED_MS)
-        .map(
-            it ->
-                Kind.MACHINES_BLOCKED.of(
-                    "On node %s, partition %s of machine type '%s' has been blocked for %s.",
-                    node,
-                    it.partition().partition(),
-                    it.state().type(),
-                    QuantityFormatter.duration(it.silentMs())))
-        .ifPresent(found::add);
+    byType(replicas, it -> it.state().unavailable() > 0)
+        .forEach((type, all) -> found.add(unavailable(type, all)));
+    byType(replicas, it -> it.state().divergences() > 0)
+        .forEach((type, all) -> found.add(diverged(type, all)));
+    byType(replicas, it -> it.report.silentMs() > BLOCKED_MS)
+        .forEach((type, all) -> found.add(blocked(type, all)));
+    byType(replicas, it -> !it.state().messages().waiting().isEmpty())
+        .forEach((type, all) -> addWaiting(type, all, found));
+    notStarted.forEach(
+        (type, nodes) ->
+            found.add(
+                Kind.MACHINES_NOT_STARTED.of(
+                    nodes.size() == 1
+                        ? "%s has replicas of machine type '%s', but does not run that type."
+                        : "%s have replicas of machine type '%s', but do not run that type.",
+                    QuantityFormatter.capital(QuantityFormatter.nodes(nodes)),
+                    type)));
+    return found;
+  }
+
+  private static Map<String, List<Replica>> byType(List<Replica> all, Predicate<Replica> isFaulty) {
+    return all.stream()
+        .filter(isFaulty)
+        .collect(Collectors.groupingBy(it -> it.state().type(), TreeMap::new, Collectors.toList()));
+  }
+
+  private static String nodesOf(List<Replica> replicas) {
+    return QuantityFormatter.nodes(replicas.stream().map(Replica::node).distinct().toList());
+  }
+
+  private static Problem unavailable(String type, List<Replica> replicas) {
+    // The replicas of one partition usually fail for the same state machines.
+    Map<PartitionId, Integer> counts = new HashMap<>();
+    replicas.forEach(
+        it -> counts.merge(it.report.partition(), it.state().unavailable(), Math::max));
+    long machines = counts.values().stream().mapToLong(it -> it).sum();
+    return Kind.MACHINE_FAILED
+        .of(
+            "%s cannot serve %s of type '%s'.",
+            QuantityFormatter.capital(nodesOf(replicas)),
+            QuantityFormatter.count(machines, "machine"),
+            type)
+        .withData(example(replicas.get(0).report));
+  }
+
+  private static Problem diverged(String type, List<Replica> replicas) {
+    long comparisons = replicas.stream().mapToLong(it -> it.state().divergences()).sum();
+    return Kind.MACHINE_DIVERGED
+        .of(
+            "On %s, machines of type '%s' differed from the leader's in %s.",
+            nodesOf(replicas), type, QuantityFormatter.count(comparisons, "comparison"))
+        .withData(example(replicas.get(0).report));
+  }
+
+  private static Problem blocked(String type, List<Replica> replicas) {
+    List<Integer> partitions =
+        replicas.stream().map(it -> it.report.partition().partition()).distinct().toList();
+    long silentMs = replicas.stream().mapToLong(it -> it.report.silentMs()).min().orElseThrow();
+    return Kind.MACHINES_BLOCKED.of(
+        "On %s, %s of machine type '%s' %s been blocked for %s.",
+        nodesOf(replicas),
+        QuantityFormatter.partitions(partitions.size(), "partition " + partitions.get(0)),
+        type,
+        partitions.size() == 1 ? "has" : "have",
+        QuantityFormatter.duration(silentMs));
+  }
+
+  private static void addWaiting(String type, List<Replica> senders, List<Problem> found) {
+    Map<String, List<String>> reasons = new TreeMap<>();
+    for (Replica sender : senders) {
+      sender
+          .state()
+          .messages()
+          .waiting()
+          .forEach(
+              (receiver, reason) ->
+                  reasons.computeIfAbsent(receiver, it -> new ArrayList<>()).add(reason));
+    }
+    reasons.forEach(
+        (receiver, all) ->
+            found.add(
+                Kind.MESSAGES_WAITING.of(
+                    "In %s, messages of type '%s' wait for type '%s': %s.",
+                    QuantityFormatter.count(all.size(), "partition"), type, receiver, all.get(0))));
+  }
+
+  private static List<String> typesNotStarted(ClusterView view, int node, NodeReport report) {
     Set<PartitionId> running =
-        report.machines().stream().map(MachineReplicaReport::partition).collect(toSet());
-    view.image().partitionsOn(node).stream()
+        report.machines().stream().map(MachineReplicaReport::partition).collect(Collectors.toSet());
+    return view.image().partitionsOn(node).stream()
         .filter(it -> report.uptimeMs() > START_MS && !running.contains(it))
         .filter(it -> view.replica(it, node).endOffset() > 0)
         .map(view::topicOf)
         .filter(it -> it.startsWith(TopicName.MACHINES))
-        .findFirst()
-        .map(
-            it ->
-                Kind.MACHINES_NOT_STARTED.of(
-                    "Node %s has replicas of machine type '%s', but does not run that type.",
-                    node, it.substring(TopicName.MACHINES.length())))
-        .ifPresent(found::add);
-    return found;
-  }
-
-  private static Problem waiting(int node, MachinesStatus sender) {
-    var target = sender.messages().waiting().entrySet().iterator().next();
-    return Kind.MESSAGES_WAITING.of(
-        "On node %s, messages of type '%s' wait for type '%s': %s.",
-        node, sender.type(), target.getKey(), target.getValue());
-  }
-
-  private static Problem parked(int node, MachinesStatus first, NodeReport report) {
-    long all =
-        report.machines().stream()
-            .map(MachineReplicaReport::state)
-            .filter(it -> it.type().equals(first.type()))
-            .mapToLong(MachinesStatus::parked)
-            .sum();
-    ParkedWorkEntry oldest = first.oldestParked();
-    return Kind.WORK_PARKED
-        .of(
-            "Node %s has parked %s of type '%s'.",
-            node, QuantityFormatter.count(all, "work item"), first.type())
-        .withData(
-            oldest == null
-                ? ""
-                : "The %s of machine '%s' fails: %s"
-                    .formatted(
-                        ParkedWorkEntry.nameOf(oldest.key()),
-                        oldest.id(),
-                        oldest.reason().lines().findFirst().orElse("")));
-  }
-
-  private static Optional<MachineReplicaReport> first(
-      NodeReport report, Predicate<MachineReplicaReport> wrong) {
-    return report.machines().stream().filter(wrong).findFirst();
+        .distinct()
+        .map(it -> it.substring(TopicName.MACHINES.length()))
+        .toList();
   }
 
   private static String example(MachineReplicaReport replica) {

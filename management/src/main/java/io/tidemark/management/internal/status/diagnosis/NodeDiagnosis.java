@@ -87,7 +87,7 @@ final class NodeDiagnosis {
     checkCompaction();
     checkObjectStore();
     checkBackgroundWork();
-    found.addAll(MachineDiagnosis.of(view, id, report));
+
     checkClock();
   }
 

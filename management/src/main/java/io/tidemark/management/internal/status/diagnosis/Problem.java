@@ -10,20 +10,29 @@ import java.util.Locale;
  * @param summary says what is wrong, without any of the application's data
  * @param text the summary, followed by details that may quote the application's data
  * @param advice says what to do
+ * @param work the parked work that one action can retry or discard; null for other problems
  */
-public record Problem(Kind kind, Severity severity, String summary, String text, String advice) {
+public record Problem(
+    Kind kind, Severity severity, String summary, String text, String advice, Work work) {
+  /** The parked work of one state machine type that has the same cause. */
+  public record Work(String type, String cause, long count) {}
+
+  Problem withWork(Work parked) {
+    return new Problem(kind, severity, summary, text, advice, parked);
+  }
+
   /** Adds details that only callers who may read the application's data are allowed to see. */
   Problem withData(String details) {
     return details.isEmpty()
         ? this
-        : new Problem(kind, severity, summary, summary + " " + details, advice);
+        : new Problem(kind, severity, summary, summary + " " + details, advice, work);
   }
 
   /** The same without the application's IDs and exceptions, which may quote its records. */
   Problem withoutData() {
     return text.length() == summary.length()
         ? this
-        : withData("The details need a login that may read machines and entities.");
+        : withData("The details need a login that may read machines and entities.").withWork(null);
   }
 
   /** Causes come before their effects. {@code docs/how-to/operating.md} explains each kind. */
@@ -95,7 +104,10 @@ public record Problem(Kind kind, Severity severity, String summary, String text,
         "A handler or a serializer does not return. Take a thread dump, and restart the node."),
     WORK_PARKED(
         Severity.WARNING,
-        "Fix the handler or the called service: the work is retried each minute. The view 'Machines' and 'tidemark machine' show, retry and discard it."),
+        "Fix the handler or the called service, and retry the work. Discard it if it can never succeed."),
+    JOB_OVERDUE(
+        Severity.WARNING,
+        "Later runs wait for this one. If it hangs, retry it to start it again, or discard it to skip it."),
     MESSAGES_WAITING(
         Severity.WARNING,
         "Start the receiving type, or repair its partitions. The messages are kept and retried."),
@@ -152,7 +164,7 @@ public record Problem(Kind kind, Severity severity, String summary, String text,
 
     Problem of(String format, Object... arguments) {
       String text = String.format(Locale.ROOT, format, arguments);
-      return new Problem(this, severity, text, text, advice);
+      return new Problem(this, severity, text, text, advice, null);
     }
   }
 }

@@ -31,8 +31,8 @@ import io.tidemark.internal.wire.ReplicaMessage;
 import io.tidemark.internal.wire.ReplicationDetails;
 import io.tidemark.machine.internal.core.MachinesStatus;
 import io.tidemark.machine.internal.core.messaging.MessagesStatus;
-import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.timers.ExternalCallsStatus;
+import io.tidemark.machine.internal.core.timers.ParkedWorkCause;
 import io.tidemark.management.internal.status.ClusterHistory;
 import io.tidemark.management.internal.status.ClusterHistoryEvent;
 import io.tidemark.management.internal.status.ClusterView;
@@ -322,7 +322,7 @@ class ClusterStatusReportTest {
     assertTrue(status().healthy());
   }
 
-  private ParkedWorkEntry parked;
+  private ParkedWorkCause parked;
   private MessagesStatus messages = MessagesStatus.NONE;
 
   private void runs(int id, boolean leads, long silentMs, int divergences, int unavailable) {
@@ -333,7 +333,8 @@ class ClusterStatusReportTest {
             5,
             2,
             parked == null ? 0 : 2,
-            parked,
+            null,
+            parked == null ? List.of() : List.of(parked),
             0,
             0,
             0,
@@ -383,13 +384,16 @@ class ClusterStatusReportTest {
     assertOnly(Kind.MACHINE_DIVERGED, "On node 3, machines of type 'show' differed");
     runs(3, false, 20_000, 0, 0);
     assertOnly(Kind.MACHINES_BLOCKED, "blocked for 20 s");
-    parked = new ParkedWorkEntry("hamlet", "end", "Expire", 3, "no handler");
-    runs(3, true, 0, 0, 0);
+    runs(2, false, 20_000, 0, 0);
+    assertOnly(Kind.MACHINES_BLOCKED, "On nodes 2 and 3");
+    parked = new ParkedWorkCause("c1", "timer", "Expire", false, 2, "no handler for hamlet");
+    List.of(1, 2, 3).forEach(id -> runs(id, true, 0, 0, 0));
     assertOnly(
-        Kind.WORK_PARKED,
-        "2 work items of type 'show'. The timer 'end' of machine 'hamlet' fails: no handler");
+        Kind.WORK_PARKED, "2 timers (Expire) of type 'show' are parked. For example: no handler");
+    assertEquals(new Problem.Work("show", "c1", 2), status().problems().get(0).work());
     assertThat(status().withoutData().toString()).doesNotMatch("(?s).*(hamlet|no handler).*");
     parked = null;
+    List.of(1, 2).forEach(id -> runs(id, id == 1, 0, 0, 0));
     messages = new MessagesStatus(4, 0, 9_000, Map.of("stock", "not started"));
     runs(3, true, 0, 0, 0);
     assertOnly(Kind.MESSAGES_WAITING, "messages of type 'show' wait for type 'stock': not started");

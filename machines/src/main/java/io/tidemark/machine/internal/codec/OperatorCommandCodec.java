@@ -1,0 +1,93 @@
+package io.tidemark.machine.internal.codec;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.machine.internal.codec.json.CallerValueLimits;
+import io.tidemark.machine.internal.codec.json.JsonFormatResolver;
+import io.tidemark.machine.internal.codec.json.JsonFormatRunner;
+import io.tidemark.machine.internal.codec.schema.CodecException;
+import io.tidemark.machine.internal.codec.schema.JsonFormat;
+import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
+import io.tidemark.machine.internal.core.model.MachineFailure;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Turns the JSON that an operator has written into a serialized command.
+ *
+ * <p>The JSON is untrusted. Its name can select only a class that the type has declared for
+ * operators, and it is read with the same limits as a command from a client. It never reaches one
+ * of Akka's serializers, even if the class is stored with one.
+ */
+public final class OperatorCommandCodec {
+  /** In Base64, this fits into an HTTP header of the default size. */
+  public static final int MAX_JSON_BYTES = 4_000;
+
+  private final String owner;
+  private final ValueCodec commands;
+  private final JsonFormatResolver resolver;
+  private final Map<String, JsonFormat> formats = new TreeMap<>();
+
+  /**
+   * @throws IllegalArgumentException if one of the classes cannot be read from JSON
+   */
+  public OperatorCommandCodec(
+      ValueCodec.Factory codecs, ValueCodec commands, Collection<Class<?>> declared) {
+    this.owner = codecs.owner;
+    this.commands = commands;
+    this.resolver = codecs.newestForCallers();
+    for (Class<?> type : declared) {
+      try {
+        // The class of a Scala object ends with a dollar sign.
+        formats.put(
+            type.getSimpleName().replaceFirst("\\$$", ""),
+            resolver.ofCase(TypeIntrospection.of(type)));
+      } catch (CodecException e) {
+        throw new CodecException(
+            "%s cannot read the operator command %s from JSON: %s",
+            owner, type.getName(), e.getMessage());
+      }
+    }
+  }
+
+  /** Returns a JSON template for each command, by the command's name. */
+  public Map<String, String> templates() {
+    Map<String, String> templates = new TreeMap<>();
+    formats.forEach(
+        (name, format) -> templates.put(name, JsonSampleGenerator.templateOf(format, resolver)));
+    return templates;
+  }
+
+  /**
+   * @param json its type is the command's name
+   * @throws MachineFailure if the command is not declared, or the JSON does not match its class
+   */
+  public Payload read(Payload json) {
+    JsonFormat format = formats.get(json.type());
+    if (format == null) {
+      throw new MachineFailure(
+          ErrorCode.INVALID_REQUEST,
+          "'%.100s' is not an operator command of %s, which declares %s. Declare the command with MachineType.withOperatorCommand"
+              .formatted(
+                  json.type(),
+                  owner,
+                  formats.isEmpty() ? "none" : String.join(", ", formats.keySet())));
+    }
+    MachineFailure.requireFits(json.bytes().remaining(), MAX_JSON_BYTES, "the JSON is too long");
+    try {
+      CallerValueLimits.checkDepth(json.bytes());
+      return commands.encode(JsonFormatRunner.read(format, json.bytes()));
+    } catch (IOException | RuntimeException e) {
+      // The advice after the semicolon is about schema changes, which would mislead an operator.
+      throw new MachineFailure(
+          ErrorCode.INVALID_REQUEST,
+          "the JSON is not a valid %s: %s. Write it in the form %s"
+              .formatted(
+                  json.type(),
+                  CodecException.reasonOf(e).split("; ", 2)[0],
+                  JsonSampleGenerator.templateOf(format, resolver)));
+    }
+  }
+}

@@ -1,0 +1,41 @@
+package io.tidemark.machine.internal.core;
+
+import io.tidemark.internal.protocol.MachineOperation;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * What a state machine type has declared for operators. It comes from a leader, because the node
+ * that serves the dashboard need not have the application's classes.
+ *
+ * @param commands a JSON template for each operator command, by the command's name
+ */
+public record MachineTypeDescription(List<String> lists, Map<String, String> commands) {
+  public static MachineCall request() {
+    return new MachineCall(MachineOperation.DESCRIBE, "*", "", Payload.NONE);
+  }
+
+  static Payload encode(MachineLogic<?> logic) {
+    FieldWriter out = new FieldWriter();
+    out.list(logic.lists().keySet().stream().sorted().toList(), FieldWriter::text);
+    out.list(
+        List.copyOf(logic.operatorCommands().entrySet()),
+        (to, it) -> to.text(it.getKey()).text(it.getValue()));
+    return new Payload("", out.toBuffer());
+  }
+
+  public static MachineTypeDescription decode(Payload reply) {
+    FieldReader in = new FieldReader(reply.bytes());
+    List<String> lists = in.list(FieldReader::text);
+    Map<String, String> commands = new TreeMap<>();
+    in.list(it -> Map.entry(it.text(), it.text()))
+        .forEach(it -> commands.put(it.getKey(), it.getValue()));
+    return new MachineTypeDescription(lists, commands);
+  }
+}

@@ -1,0 +1,60 @@
+package io.tidemark.machine.internal.core;
+
+import io.tidemark.internal.protocol.MachineOperation;
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.MachineView;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * Some of a partition's parked work, oldest first.
+ *
+ * @param next the offset after which the next page begins; −1 if this is the last page
+ * @param until the {@link Request#until} for the following pages
+ */
+public record ParkedWorkPage(List<Item> items, long next, long until) {
+  static final int MAX_ITEMS = 50;
+
+  /** One parked timer, call or message. The ID is empty if the item's record is unreadable. */
+  public record Item(String machineId, MachineView.Work work) {}
+
+  /**
+   * Selects a page.
+   *
+   * @param cause the ID of a cause; empty for any cause
+   * @param sender selects the messages from state machines with this ID; empty for any work
+   * @param until excludes work from this offset on, so that paging ends even while new work keeps
+   *     failing
+   */
+  public record Request(String cause, String sender, long after, long until) {
+    public static Request first(String cause, String sender) {
+      return new Request(cause, sender, -1, Long.MAX_VALUE);
+    }
+
+    public MachineCall call() {
+      ByteBuffer bytes =
+          new FieldWriter().text(cause).text(sender).number(after).number(until).toBuffer();
+      return new MachineCall(MachineOperation.FIND_PARKED, "*", "", new Payload("", bytes));
+    }
+
+    static Request of(MachineCall call) {
+      FieldReader in = new FieldReader(call.message().bytes());
+      return new Request(in.text(), in.text(), in.number(), in.number());
+    }
+  }
+
+  Payload encode() {
+    FieldWriter out =
+        new FieldWriter().list(items, (to, it) -> to.text(it.machineId).bytes(it.work.encode()));
+    return new Payload("", out.number(next).number(until).toBuffer());
+  }
+
+  public static ParkedWorkPage decode(Payload reply) {
+    FieldReader in = new FieldReader(reply.bytes());
+    return new ParkedWorkPage(
+        in.list(it -> new Item(it.text(), MachineView.Work.read(it))), in.number(), in.number());
+  }
+}

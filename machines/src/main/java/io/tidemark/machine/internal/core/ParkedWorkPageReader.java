@@ -1,0 +1,83 @@
+package io.tidemark.machine.internal.core;
+
+import io.tidemark.internal.record.Record;
+import io.tidemark.machine.internal.core.model.MachineReply;
+import io.tidemark.machine.internal.core.model.MachineView;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+import io.tidemark.machine.internal.core.timers.TimerIndexEntry;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+
+/**
+ * Builds one {@link ParkedWorkPage}. The leader's heap has only offsets, so it reads each record.
+ */
+final class ParkedWorkPageReader {
+  private final InspectionReader log;
+  private final PendingWorkSearch search;
+  private final ParkedWorkPage.Request request;
+  private final long until;
+  private final Queue<Long> unread;
+  private final List<ParkedWorkPage.Item> items = new ArrayList<>();
+  private long lastRead;
+  private int reads;
+  private int bytes;
+
+  ParkedWorkPageReader(
+      InspectionReader log, PendingWorkSearch search, ParkedWorkPage.Request request) {
+    this.log = log;
+    this.search = search;
+    this.request = request;
+    this.until = Math.min(request.until(), log.host().applied());
+    this.unread =
+        new ArrayDeque<>(
+            search
+                .due()
+                .parked
+                .index
+                .find(
+                    request.cause(),
+                    request.sender(),
+                    request.after(),
+                    ParkedWorkPage.MAX_ITEMS + 1));
+  }
+
+  void readNext() {
+    boolean hasMore = !unread.isEmpty() && unread.element() < until;
+    if (!hasMore || reads == ParkedWorkPage.MAX_ITEMS || bytes > log.host().maxBytes() / 2) {
+      log.answer()
+          .accept(
+              MachineReply.of(new ParkedWorkPage(items, hasMore ? lastRead : -1, until).encode()));
+      return;
+    }
+    reads++;
+    lastRead = unread.remove();
+    long offset = search.due().parked.index.currentOffsetOf(lastRead);
+    if (offset < 0) {
+      readNext();
+      return;
+    }
+    log.read(
+        offset,
+        (record, error) -> {
+          add(offset, record);
+          readNext();
+        });
+  }
+
+  private void add(long offset, Record record) {
+    String id = record == null ? "" : TimerRecord.read(record.value()).id();
+    TimerIndexEntry entry =
+        record == null ? new TimerIndexEntry(0, offset) : search.timers().find(record.key());
+    // The work may have ended while its record was read.
+    if (entry == null || search.timers().calls.firstOffsetOf(entry.offset()) != lastRead) {
+      return;
+    }
+    MachineView.Work work = search.candidateOf(entry).describe(id, record).orElseThrow();
+    if (request.sender().isEmpty() || request.sender().equals(work.otherId())) {
+      items.add(new ParkedWorkPage.Item(id, work));
+      bytes += 3 * id.length() + work.encode().remaining();
+    }
+  }
+}

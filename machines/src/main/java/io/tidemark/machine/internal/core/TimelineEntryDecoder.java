@@ -1,0 +1,161 @@
+package io.tidemark.machine.internal.core;
+
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.StreamLinkHeader;
+import io.tidemark.machine.internal.core.call.ExternalCallEnding;
+import io.tidemark.machine.internal.core.call.StoredFailure;
+import io.tidemark.machine.internal.core.messaging.PendingMessages;
+import io.tidemark.machine.internal.core.model.ExternalCallRecords;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MachineView.Entry;
+import io.tidemark.machine.internal.core.model.MessageEnvelope;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.ResultCommand;
+import io.tidemark.machine.internal.core.model.StoredValueFormatter;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+import io.tidemark.machine.internal.core.timers.FailureSignature;
+import io.tidemark.machine.internal.core.timers.StoredWork;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Picks one state machine's records out of a partition's log, and describes them for its timeline.
+ */
+final class TimelineEntryDecoder {
+  private static final int MAX_REMEMBERED = 1_000;
+
+  private final String id;
+  private final ByteBuffer timerKeyPrefix;
+
+  /** The entries that started work, by key, because the tombstone that ends the work is empty. */
+  private final Map<String, Entry> started = new HashMap<>();
+
+  TimelineEntryDecoder(String id) {
+    this.id = id;
+    this.timerKeyPrefix = TimerRecord.keyOf(id, "");
+  }
+
+  /** Returns nothing for a part of a snapshot. */
+  Optional<Entry> eventIn(Record record) {
+    String number = String.valueOf(StreamLinkHeader.in(record.headers()).number());
+    return Optional.ofNullable(MachineRecords.eventOf(record.value(), record.headers()))
+        .map(it -> entry(record, "event", number, it));
+  }
+
+  /**
+   * Describes a record of a timer, a call or a message. Pass the records in the order of the log.
+   */
+  Optional<Entry> workIn(Record record) {
+    ByteBuffer key = record.key();
+    if (key == null) {
+      return Optional.empty();
+    } else if (key.mismatch(timerKeyPrefix) == timerKeyPrefix.remaining()) {
+      return Optional.of(record.value() == null ? endOf(record) : startOf(record));
+    } else if (MachineRecords.kindOf(key) == PendingMessages.KIND
+        && PendingMessages.isMessage(record)) {
+      return Optional.of(MessageEnvelope.read(record.value()))
+          .filter(it -> it.from().equals(id))
+          .map(
+              it ->
+                  entry(record, "message", "sent to", it.payload())
+                      .with(MachineRecords.nameOf(key), it.to()));
+    }
+    return Optional.empty();
+  }
+
+  private Entry startOf(Record record) {
+    TimerRecord timer = TimerRecord.read(record.value());
+    String key = timer.timer().key();
+    StoredWork work = StoredWork.of(timer);
+    Entry entry =
+        entry(record, StoredWork.kindOf(key), labelled(key, actionOf(timer, work)), work.command())
+            .with(work.senderType(), work.senderId());
+    if (started.size() < MAX_REMEMBERED || started.containsKey(key)) {
+      // The end of a call shows its request rather than its stored result.
+      started.merge(
+          key, entry, (first, next) -> ResultCommand.isOne(work.command()) ? first : next);
+    }
+    if (isDiscardedCall(timer, work)) {
+      return entry(
+          record, entry.kind(), entry.action(), ResultCommand.of(work.command()).request());
+    }
+    return ExternalCallRecords.isFailedCall(timer)
+        ? entry.withValue(FailureSignature.summaryOf(timer.progress().lastFailure().message()))
+        : entry;
+  }
+
+  private static boolean isDiscardedCall(TimerRecord timer, StoredWork work) {
+    boolean isOutcome = timer.progress() != null && ResultCommand.isOne(work.command());
+    StoredFailure failure = isOutcome ? ResultCommand.of(work.command()).failure() : null;
+    return failure != null && failure.kind() == StoredFailure.Kind.DISCARDED;
+  }
+
+  /** Returns whether this record of some work says that the work's handler has run. */
+  static boolean endsWithHandler(Record record) {
+    if (record.value() != null) {
+      return false;
+    }
+    ExternalCallEnding.Kind kind = endingOf(record).kind();
+    return kind == ExternalCallEnding.Kind.RESULT || kind == ExternalCallEnding.Kind.FAILURE;
+  }
+
+  private static ExternalCallEnding endingOf(Record tombstone) {
+    return Objects.requireNonNullElse(
+        ExternalCallEnding.in(tombstone.headers()), ExternalCallEnding.RESULT);
+  }
+
+  private static String actionOf(TimerRecord timer, StoredWork work) {
+    if (!work.senderId().isEmpty()) {
+      return "parked, from";
+    } else if (isDiscardedCall(timer, work)) {
+      return "discarded by an operator";
+    } else if (ExternalCallRecords.isFailedCall(timer)) {
+      return "attempt " + timer.progress().failedAttempts() + " failed";
+    }
+    return ResultCommand.isOne(work.command()) ? "outcome stored" : "started";
+  }
+
+  private Entry endOf(Record record) {
+    String key = MachineRecords.nameOf(record.key());
+    String kind = StoredWork.kindOf(key);
+    ExternalCallEnding ending = endingOf(record);
+    String action =
+        switch (ending.kind()) {
+          case RESULT -> kind.equals("timer") ? "fired" : "completed";
+          case FAILURE -> "failed";
+          case CANCELLED -> "cancelled";
+          case DISCARDED -> "discarded by an operator";
+        };
+    Entry start =
+        Objects.requireNonNullElse(started.remove(key), entry(record, kind, "", Payload.NONE));
+    String from = start.otherId().isEmpty() ? "" : ", from";
+    String value =
+        ending.detail().isEmpty() ? start.value() : FailureSignature.summaryOf(ending.detail());
+    return new Entry(
+        record.timestamp(),
+        kind,
+        labelled(key, action) + from,
+        start.otherType(),
+        start.otherId(),
+        start.type(),
+        value);
+  }
+
+  private static String labelled(String key, String action) {
+    return (StoredWork.labelOf(key) + " " + action).strip();
+  }
+
+  private static Entry entry(Record record, String kind, String action, Payload value) {
+    return new Entry(
+        record.timestamp(),
+        kind,
+        action,
+        "",
+        "",
+        value.type(),
+        StoredValueFormatter.ofCommand(value));
+  }
+}

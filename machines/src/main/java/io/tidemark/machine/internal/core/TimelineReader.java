@@ -1,0 +1,205 @@
+package io.tidemark.machine.internal.core;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.stream.StreamLinkHeader;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.MachineView.Cursor;
+import io.tidemark.machine.internal.core.model.MachineView.Entry;
+import io.tidemark.machine.internal.core.model.MachineView.Timeline;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Builds one page of a state machine's timeline from the records that the log still holds.
+ *
+ * <p>Events link to their predecessors, but nothing leads to finished calls, fired timers or
+ * delivered messages, and the partition may be far too large to scan. Those records are usually
+ * written together with an event or soon after one. The reader therefore follows the links first,
+ * and then scans forward from each event and each pending item (the anchors) for a limited number
+ * of bytes. If that leaves a part of the log unread, the page says so.
+ *
+ * <p>Invariant: consecutive pages cover adjacent ranges of offsets, so no entry appears twice.
+ */
+final class TimelineReader {
+  /** Snapshots count too, because a large snapshot has many records. */
+  private static final int MAX_LINKS = 50;
+
+  private static final int MAX_ENTRIES = 200;
+  private static final long SCAN_BYTES = 4L << 20;
+
+  /** The least that a fetch is charged, which bounds the number of fetches. */
+  private static final int MIN_FETCH_BYTES = 1 << 10;
+
+  /** How many offsets are scanned before the first anchor, for work that preceded every event. */
+  private static final int LEAD_IN_OFFSETS = 1_000;
+
+  private final InspectionReader log;
+  private final String id;
+  private final TimelineEntryDecoder decoder;
+  private final Consumer<Timeline> then;
+  private final NavigableSet<Long> links = new TreeSet<>();
+  private final NavigableSet<Long> anchors = new TreeSet<>();
+  private final NavigableMap<Long, Entry> entries = new TreeMap<>();
+  private final Set<Long> triggers = new HashSet<>();
+  private final long end;
+  private long start;
+  private long nextLink;
+  private int bytes;
+  private boolean isFull;
+  private boolean hasGaps;
+
+  TimelineReader(InspectionReader log, String id, Cursor from, Consumer<Timeline> then) {
+    this.log = log;
+    this.id = id;
+    this.decoder = new TimelineEntryDecoder(id);
+    this.then = then;
+    this.nextLink = from.link() < from.before() ? from.link() : -1;
+    this.end = Math.max(0, from.before());
+  }
+
+  void read(List<Long> pendingOffsets) {
+    pendingOffsets.stream().filter(it -> it < end).forEach(anchors::add);
+    followLink();
+  }
+
+  /** Unlike recovery, this continues behind snapshots. */
+  private void followLink() {
+    if (nextLink < 0 || links.size() == MAX_LINKS) {
+      startScan();
+      return;
+    }
+    log.read(
+        nextLink,
+        (record, error) -> {
+          if (record == null && error != ErrorCode.OFFSET_OUT_OF_RANGE) {
+            // Only compaction ends the history. After another error, the next page tries again.
+            startScan();
+            return;
+          }
+          // A cursor comes from the caller, and may point to the record of another state machine.
+          nextLink =
+              record != null && MachineRecords.key(id).equals(record.key())
+                  ? addLinked(record)
+                  : -1;
+          followLink();
+        });
+  }
+
+  private long addLinked(Record record) {
+    links.add(record.offset());
+    decoder.eventIn(record).ifPresent(it -> add(record.offset(), it));
+    return StreamLinkHeader.in(record.headers()).previous();
+  }
+
+  private void startScan() {
+    anchors.addAll(links);
+    long first = nextLink >= 0 ? firstOf(links) : firstOf(anchors) - LEAD_IN_OFFSETS;
+    start = Math.max(start, first);
+    anchors.headSet(start).clear();
+    anchors.add(start);
+    scan(start, bytesPerAnchor());
+  }
+
+  private long firstOf(NavigableSet<Long> offsets) {
+    return offsets.isEmpty() ? end : offsets.first();
+  }
+
+  private long bytesPerAnchor() {
+    return SCAN_BYTES / anchors.size();
+  }
+
+  private void scan(long offset, long bytesLeft) {
+    if (offset >= end) {
+      finish();
+    } else if (bytesLeft > 0) {
+      log.fetch(offset, batches -> scanned(offset, bytesLeft, batches));
+    } else {
+      hasGaps = true;
+      scan(Objects.requireNonNullElse(anchors.higher(offset), end), bytesPerAnchor());
+    }
+  }
+
+  private void scanned(long offset, long bytesLeft, List<RecordBatch> batches) {
+    long next = offset;
+    long read = 0;
+    for (RecordBatch batch : batches) {
+      for (Record record : batch.records()) {
+        if (record.offset() >= next && record.offset() < end) {
+          decoder.workIn(record).ifPresent(it -> addWork(record, it));
+        }
+      }
+      next = Math.max(next, batch.nextOffset());
+      read += batch.sizeInBytes();
+    }
+    long gained = bytesPerAnchor() * anchors.subSet(offset, false, next, true).size();
+    scan(
+        next,
+        next == offset ? 0 : gained + Math.max(0, bytesLeft - Math.max(MIN_FETCH_BYTES, read)));
+  }
+
+  private void addWork(Record record, Entry entry) {
+    if (TimelineEntryDecoder.endsWithHandler(record) && links.contains(record.offset() - 1)) {
+      triggers.add(record.offset());
+    }
+    add(record.offset(), entry);
+  }
+
+  /**
+   * The log has a step's events before the tombstone of the call or timer that caused them. This
+   * reverses the two, or an order would seem to ship before its payment had completed.
+   */
+  private List<Entry> newestFirst() {
+    List<Entry> ordered = new ArrayList<>();
+    entries.forEach(
+        (offset, entry) -> {
+          int events = 0;
+          while (triggers.contains(offset) && isEventAt(offset - events - 1, entry.timeMs())) {
+            events++;
+          }
+          ordered.add(events, entry);
+        });
+    return ordered;
+  }
+
+  private boolean isEventAt(long offset, long timeMs) {
+    return links.contains(offset)
+        && entries.containsKey(offset)
+        && entries.get(offset).timeMs() == timeMs;
+  }
+
+  /** When the page is full, its oldest entries are left to the next page. */
+  private void add(long offset, Entry entry) {
+    if (offset < start) {
+      return;
+    }
+    entries.put(offset, entry);
+    bytes += entry.encode().remaining();
+    while (entries.size() > MAX_ENTRIES
+        || (entries.size() > 1 && bytes > log.host().maxBytes() / 4)) {
+      Map.Entry<Long, Entry> oldest = entries.pollFirstEntry();
+      bytes -= oldest.getValue().encode().remaining();
+      start = oldest.getKey() + 1;
+      isFull = true;
+    }
+  }
+
+  private void finish() {
+    long link = Objects.requireNonNullElse(links.lower(start), nextLink);
+    // Without events, only a page that finds nothing tells where the history begins.
+    boolean mayHaveOlder =
+        link >= 0 || isFull || (links.isEmpty() && !entries.isEmpty() && start > 0);
+    String older = mayHaveOlder ? new Cursor(link, start).toString() : "";
+    then.accept(new Timeline(newestFirst(), hasGaps, older));
+  }
+}

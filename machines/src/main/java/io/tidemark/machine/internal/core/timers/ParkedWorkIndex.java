@@ -1,0 +1,179 @@
+package io.tidemark.machine.internal.core.timers;
+
+import io.tidemark.machine.internal.core.model.TimerRecord;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/**
+ * Remembers why each parked item of a leader has last failed, so that an operator can count, retry
+ * and discard the items by cause. An item is known only by its log offset, which keeps an entry
+ * small however long the item's ID and exception message are.
+ *
+ * <p>An external call's record is rewritten after each failed attempt. Items are therefore ordered
+ * by the offset of their first record, or a call could move past an operator who pages through
+ * them.
+ *
+ * <p>Invariant: an item belongs to at most one cause, that of its latest failure. An item for which
+ * there is no room belongs to none, and joins when it fails again after room has become free.
+ */
+public final class ParkedWorkIndex {
+  private static final int MAX_CAUSES = 40;
+
+  /** Keeps one exception with ever-changing messages from hiding all other causes. */
+  private static final int MAX_MESSAGES_PER_EXCEPTION = 5;
+
+  private static final int MAX_ITEMS = 100_000;
+
+  /** So many items are indexed even if the memory is full, which is when they are needed most. */
+  private static final int ASSURED_ITEMS = 1_000;
+
+  private static final int ITEM_BYTES = 180;
+
+  private static final class Cause {
+    private final FailureSignature signature;
+    private final String id;
+    private int count;
+    private String example;
+
+    /** It is −1 after the example's item has left, until another item fails. */
+    private long exampleOffset = -1;
+
+    Cause(FailureSignature signature) {
+      this.signature = signature;
+      this.id = signature.id();
+    }
+  }
+
+  /**
+   * @param senderHash the hash code of the ID of a message's sender; 0 for other work
+   */
+  private record Item(long firstOffset, long offset, Cause cause, int senderHash) {}
+
+  private final MachineTimers timers;
+  private final Map<FailureSignature, Cause> causes = new LinkedHashMap<>();
+  private final Map<Long, Item> byOffset = new TreeMap<>();
+  private final NavigableMap<Long, Item> byFirstOffset = new TreeMap<>();
+  private long heldBytes;
+
+  ParkedWorkIndex(MachineTimers timers) {
+    this.timers = timers;
+  }
+
+  /**
+   * @param work null if the record is unreadable
+   */
+  void failed(long offset, TimerRecord work, String reason) {
+    if (!byOffset.containsKey(offset) && !hasRoom()) {
+      return;
+    }
+    remove(offset);
+    Cause cause = causeFor(FailureSignature.of(work, reason));
+
+    cause.count++;
+    if (cause.exampleOffset < 0) {
+      cause.exampleOffset = offset;
+      cause.example = FailureSignature.summaryOf(reason);
+    }
+    int senderHash = work == null ? 0 : StoredWork.of(work).senderId().hashCode();
+    Item item = new Item(timers.calls.firstOffsetOf(offset), offset, cause, senderHash);
+    byOffset.put(offset, item);
+    byFirstOffset.put(item.firstOffset, item);
+    updateMemory();
+  }
+
+  /** Leaves as much memory as the index holds, so that it never takes the last room for timers. */
+  private boolean hasRoom() {
+    return byOffset.size() < ASSURED_ITEMS
+        || (byOffset.size() < MAX_ITEMS && timers.hasRoom((long) ITEM_BYTES * byOffset.size()));
+  }
+
+  private Cause causeFor(FailureSignature exact) {
+    if (causes.containsKey(exact)) {
+      return causes.get(exact);
+    }
+    FailureSignature mixed = exact.withoutMessage();
+    long similar =
+        causes.keySet().stream()
+            .filter(it -> it.pattern() != null && it.withoutMessage().equals(mixed))
+            .count();
+    FailureSignature chosen = similar < MAX_MESSAGES_PER_EXCEPTION ? exact : mixed;
+    boolean fits = causes.size() < MAX_CAUSES || causes.containsKey(chosen);
+    return causes.computeIfAbsent(fits ? chosen : FailureSignature.OTHER, Cause::new);
+  }
+
+  void remove(long offset) {
+    Item item = byOffset.isEmpty() ? null : byOffset.remove(offset);
+    if (item == null) {
+      return;
+    }
+    byFirstOffset.remove(item.firstOffset);
+    if (--item.cause.count == 0) {
+      causes.remove(item.cause.signature);
+    } else if (item.cause.exampleOffset == offset) {
+      item.cause.exampleOffset = -1;
+    }
+    updateMemory();
+  }
+
+  void clear() {
+    byOffset.clear();
+    byFirstOffset.clear();
+    causes.clear();
+    updateMemory();
+  }
+
+  private void updateMemory() {
+    long bytes = (long) ITEM_BYTES * Math.max(0, byOffset.size() - ASSURED_ITEMS);
+    timers.hold(bytes - heldBytes);
+    heldBytes = bytes;
+  }
+
+  /** Returns whether the item has last failed with this cause. An empty ID matches every item. */
+  public boolean hasCause(long offset, String causeId) {
+    Item item = byOffset.get(offset);
+    return causeId.isEmpty() || (item != null && item.cause.id.equals(causeId));
+  }
+
+  /**
+   * Returns the offsets of the first records of matching items, beginning above {@code after}.
+   *
+   * @param causeId empty for any cause
+   * @param senderId empty for any work. Only its hash code is compared
+   */
+  public List<Long> find(String causeId, String senderId, long after, int limit) {
+    List<Long> found = new ArrayList<>();
+    for (Map.Entry<Long, Item> entry : byFirstOffset.tailMap(after, false).entrySet()) {
+      if (found.size() == limit) {
+        break;
+      }
+      Item item = entry.getValue();
+      if ((causeId.isEmpty() || item.cause.id.equals(causeId))
+          && (senderId.isEmpty() || item.senderHash == senderId.hashCode())) {
+        found.add(entry.getKey());
+      }
+    }
+    return found;
+  }
+
+  /** Returns where the item's record is now, or −1 if the item is no longer parked. */
+  public long currentOffsetOf(long firstOffset) {
+    Item item = byFirstOffset.get(firstOffset);
+    return item == null ? -1 : item.offset;
+  }
+
+  public List<ParkedWorkCause> causes() {
+    return causes.isEmpty()
+        ? List.of()
+        : causes.values().stream().map(ParkedWorkIndex::describe).toList();
+  }
+
+  private static ParkedWorkCause describe(Cause cause) {
+    FailureSignature it = cause.signature;
+    return new ParkedWorkCause(
+        cause.id, it.kind(), it.command(), it.pattern() == null, cause.count, cause.example);
+  }
+}

@@ -1,0 +1,57 @@
+package io.tidemark.machine.internal.core.timers;
+
+import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.machine.internal.core.model.ExternalCallRecords;
+import io.tidemark.machine.internal.core.model.MessageEnvelope;
+import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+
+/**
+ * Tells operators what a timer record holds. External calls and parked messages are stored as
+ * timers too, with generated keys that would mean nothing to an operator.
+ *
+ * @param senderType empty unless the work is a received message
+ * @param senderId empty unless the work is a received message
+ */
+public record StoredWork(String senderType, String senderId, Payload command) {
+  public static StoredWork of(TimerRecord record) {
+    Payload stored = record.timer().command();
+    if (!record.timer().key().startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) {
+      return new StoredWork(
+          "",
+          "",
+          ExternalCallRecords.isCall(record)
+              ? ExternalCallRecords.callOf(record).request()
+              : stored);
+    }
+    // ParkedMessages writes the sender's type, a hash of its topic ID, and the envelope.
+    FieldReader in = new FieldReader(stored.bytes());
+    String senderType = in.text();
+    in.number();
+    MessageEnvelope envelope = MessageEnvelope.read(in.rest());
+    return new StoredWork(senderType, envelope.from(), envelope.payload());
+  }
+
+  /** Returns "message", "call" or "timer". */
+  public static String kindOf(String timerKey) {
+    if (timerKey.startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) {
+      return "message";
+    }
+    return ExternalCallRecords.isKey(timerKey) ? "call" : "timer";
+  }
+
+  /**
+   * Returns the key in quotes, or nothing for a message or for a call that was made without a key.
+   */
+  public static String labelOf(String timerKey) {
+    return switch (kindOf(timerKey)) {
+      case "timer" -> "'" + timerKey + "'";
+      case "call" ->
+          ExternalCallRecords.isGenerated(timerKey)
+              ? ""
+              : "'" + ExternalCallRecords.keyOf(timerKey) + "'";
+      default -> "";
+    };
+  }
+}

@@ -1,0 +1,103 @@
+package io.tidemark.recipes;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import akka.Done;
+import io.tidemark.machine.MachineRef;
+import io.tidemark.machine.ParkedWork;
+import io.tidemark.machine.ParkedWorkItem;
+import io.tidemark.recipes.JobMachine.Plan;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Reports a run of a scheduled job that takes too long, and notices when an operator discards it.
+ *
+ * <p>A run that hangs keeps renewing its lock and never fails, so it would silently prevent all
+ * later runs. Once it has lasted for a whole period of its schedule, this monitor starts a timer
+ * that always fails, and the run thus appears as parked work. The job cancels that timer only when
+ * it changes its plan. If the timer disappears while the plan is unchanged, an operator must
+ * therefore have discarded it.
+ */
+final class OverdueRunMonitor {
+  /** A job with a very short period is not reported for every run that is a little slow. */
+  private static final Duration MIN_DURATION = Duration.ofSeconds(10);
+
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+
+  private final Locks locks;
+  private final String job;
+  private final Plan plan;
+  private final FencedLock lock;
+  private final Duration allowed;
+  private final MachineRef<Plan> machine;
+  private final ParkedWork parked;
+  private final long startNanos = System.nanoTime();
+  private final CompletableFuture<Done> discarded = new CompletableFuture<>();
+  private volatile boolean isReported;
+
+  OverdueRunMonitor(Locks locks, String job, Plan plan, FencedLock lock, Duration period) {
+    this.locks = locks;
+    this.job = job;
+    this.plan = plan;
+    this.lock = lock;
+    this.allowed = period.compareTo(MIN_DURATION) > 0 ? period : MIN_DURATION;
+    this.machine = locks.machines.init(JobMachine.TYPE).refFor(job);
+    this.parked = locks.machines.parkedWork(JobMachine.TYPE.name());
+  }
+
+  /** Monitors the run until its lock ends. The stage completes only if the run is discarded. */
+  CompletionStage<Done> start() {
+    scheduleCheck();
+    return discarded;
+  }
+
+  private void scheduleCheck() {
+    locks
+        .system
+        .scheduler()
+        .scheduleOnce(POLL_INTERVAL, this::check, locks.system.executionContext());
+  }
+
+  /** A request that fails, for example during a failover, is repeated by the next check. */
+  private void check() {
+    if (!lock.ended.isDone()) {
+      parked
+          .list()
+          .thenCompose(this::isDiscarded)
+          .whenComplete(
+              (isDiscarded, failure) -> {
+                if (failure == null && isDiscarded) {
+                  discarded.complete(Done.done());
+                } else {
+                  scheduleCheck();
+                }
+              });
+    }
+  }
+
+  private CompletionStage<Boolean> isDiscarded(List<ParkedWorkItem> items) {
+    if (items.stream()
+        .anyMatch(it -> it.machineId().equals(job) && it.key().equals(JobMachine.OVERDUE_TIMER))) {
+      // The report may also stem from an earlier attempt of this run.
+      isReported = true;
+    } else if (isReported) {
+      // A new leader lists the timer only after it has failed there, but a retry finds it at once.
+      return parked
+          .retry(job, JobMachine.OVERDUE_TIMER)
+          .thenCompose(exists -> exists ? completedFuture(false) : isPlanUnchanged());
+    } else if (Duration.ofNanos(System.nanoTime() - startNanos).compareTo(allowed) >= 0) {
+      return machine
+          .ask(new JobMachine.ReportOverdue(plan))
+          .thenAccept(isAccepted -> isReported = isAccepted)
+          .thenApply(done -> false);
+    }
+    return completedFuture(false);
+  }
+
+  private CompletionStage<Boolean> isPlanUnchanged() {
+    return machine.ask(new JobMachine.Look()).thenApply(seen -> seen.plan().equals(plan));
+  }
+}

@@ -1,0 +1,46 @@
+package io.tidemark.machine.internal.core.timers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidemark.machine.internal.core.model.MachineLogic;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machine.internal.core.model.TimerRecord;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class FailureSignatureTest {
+  private static String causeOf(String order, String street, String reason) {
+    Payload command = new Payload("Ship", MachineRecords.key("{\"street\":\"" + street + "\"}"));
+    return FailureSignature.of(
+            new TimerRecord(order, new MachineLogic.Timer("t", command, 0, -1), 0), reason)
+        .id();
+  }
+
+  @Test
+  void ids_numbers_quotations_and_the_values_of_the_request_do_not_split_a_cause() {
+    String form =
+        "java.io.IOException: HTTP 503 for order %s to %s, trace=%s, user '%s' at shop.Api.ship(Api.java:%s)";
+
+    assertThat(
+            causeOf("anna", "Elm Road", form.formatted("anna", "Elm Road", "9f3a-77", "A B", 10)))
+        .isEqualTo(
+            causeOf(
+                "503", "Old Mill Lane", form.formatted("503", "Old Mill Lane", "c0ffee", "C", 12)));
+  }
+
+  @Test
+  void status_codes_exception_classes_and_wording_tell_causes_apart() {
+    assertThat(
+            Stream.of(
+                    "a.ApiException: HTTP 503",
+                    "a.ApiException: HTTP 400",
+                    "a.ApiException: status=503",
+                    "a.ApiException: status=400",
+                    "a.S3Exception: denied",
+                    "a.Ec2Exception: denied",
+                    "a.S3Exception: timed out")
+                .map(it -> causeOf("o-1", "Elm Road", it)))
+        .doesNotHaveDuplicates();
+  }
+}

@@ -1,0 +1,100 @@
+package io.tidemark.management.internal.http;
+
+import akka.http.javadsl.model.StatusCodes;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.machine.internal.RuntimeRequestSender;
+import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.Payload;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+
+/**
+ * Sends an operator's requests to the leaders of one state machine type. The requests travel with
+ * the node's own permissions, so an instance can be obtained only by checking the operator's.
+ */
+final class MachineTypeClient {
+  /** Shorter than the page's timeout, so that the page can show the reason. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(12);
+
+  /** With these errors, the leader has rejected the request, and repeating it will not help. */
+  private static final Set<ErrorCode> REJECTIONS =
+      Set.of(ErrorCode.INVALID_REQUEST, ErrorCode.HANDLER_FAILED, ErrorCode.MESSAGE_TOO_LARGE);
+
+  final TopicImage topic;
+  private final ApiRequest request;
+
+  private MachineTypeClient(ApiRequest request, TopicImage topic) {
+    this.request = request;
+    this.topic = topic;
+  }
+
+  /** Only authorized callers learn whether the type exists. */
+  static MachineTypeClient authorize(ApiRequest request, Operation operation, String type) {
+    request.require(RequiredPermission.topic(operation, TopicName.MACHINES + type));
+    TopicImage topic =
+        request.node().broker().image().topicsByName().get(TopicName.MACHINES + type);
+    if (topic == null) {
+      throw new HttpException(
+          StatusCodes.NOT_FOUND,
+          "Machine type '%s' does not exist; 'tidemark status' lists the types".formatted(type));
+    }
+    return new MachineTypeClient(request, topic);
+  }
+
+  static MachineTypeClient authorize(ApiRequest request, Operation operation) {
+    return authorize(request, operation, request.text("type"));
+  }
+
+  int partitionOf(String id) {
+    return MachineCall.partitionOf(id, topic.partitions());
+  }
+
+  /**
+   * @param what begins the message of a failure
+   */
+  CompletionStage<Payload> read(String what, int partition, MachineCall call) {
+    return sender().call(what, SessionRequest.Kind.READ, call, count -> partition);
+  }
+
+  CompletionStage<Payload> change(String what, MachineCall call) {
+    return sender()
+        .call(
+            what,
+            SessionRequest.Kind.COMMANDS,
+            call,
+            count -> MachineCall.partitionOf(call.id(), count));
+  }
+
+  private RuntimeRequestSender sender() {
+    return new RuntimeRequestSender(
+        request.node().standbys().client(topic.name())::call, TIMEOUT, MachineTypeClient::failure);
+  }
+
+  private static HttpException failure(ErrorCode error, boolean isOutcomeUnknown, String message) {
+    if (isOutcomeUnknown) {
+      return new HttpException(
+          StatusCodes.SERVICE_UNAVAILABLE,
+          message + ". It may still have taken effect, so check the timeline before you repeat it");
+    }
+    return new HttpException(
+        REJECTIONS.contains(error) ? StatusCodes.BAD_REQUEST : StatusCodes.SERVICE_UNAVAILABLE,
+        message);
+  }
+
+  /** Collects the results of requests that run in parallel. */
+  static <T> CompletionStage<List<T>> all(Stream<CompletionStage<T>> requests) {
+    List<CompletableFuture<T>> started =
+        requests.map(CompletionStage::toCompletableFuture).toList();
+    return CompletableFuture.allOf(started.toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> started.stream().map(CompletableFuture::join).toList());
+  }
+}

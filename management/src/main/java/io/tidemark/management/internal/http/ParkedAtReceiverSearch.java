@@ -1,0 +1,104 @@
+package io.tidemark.management.internal.http;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.machine.internal.core.ParkedWorkPage;
+import io.tidemark.machine.internal.core.model.MachineView;
+import io.tidemark.machine.internal.core.model.MachineView.Work;
+import io.tidemark.management.internal.status.ClusterView;
+import io.tidemark.management.internal.status.MachineReplicaReport;
+import io.tidemark.management.internal.status.MachineSummary;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Adds to a state machine's view the messages that it has sent and that are parked at their
+ * receivers. The sender's partition regards such a message as delivered, so an order that waits for
+ * its result would otherwise seem to wait for nothing.
+ *
+ * <p>The search asks only the partitions that report parked messages, and only those that the
+ * operator may read.
+ */
+final class ParkedAtReceiverSearch {
+  private static final int MAX_PARTITIONS = 64;
+  private static final int MAX_MESSAGES = 50;
+
+  /** A receiver's outage must not keep the operator from seeing the sender. */
+  private static final long TIMEOUT_SECONDS = 3;
+
+  private record Found(List<Work> messages, boolean mayHaveMore) {}
+
+  private ParkedAtReceiverSearch() {}
+
+  static CompletionStage<MachineView> addTo(
+      MachineView view, ApiRequest request, ClusterView cluster) {
+    List<MachineReplicaReport> receivers =
+        MachineSummary.leadersOf(cluster).stream()
+            .filter(it -> it.state().messages().parked() > 0)
+            .filter(
+                it ->
+                    request.may(
+                        RequiredPermission.topic(
+                            Operation.READ, TopicName.MACHINES + it.state().type())))
+            .toList();
+    return MachineTypeClient.all(
+            receivers.stream().limit(MAX_PARTITIONS).map(it -> search(request, it)))
+        .thenApply(
+            found -> {
+              List<Work> sent = found.stream().flatMap(it -> it.messages().stream()).toList();
+              boolean mayHaveMore =
+                  view.hasMoreWork()
+                      || receivers.size() > MAX_PARTITIONS
+                      || sent.size() > MAX_MESSAGES
+                      || found.stream().anyMatch(Found::mayHaveMore);
+              List<Work> work =
+                  Stream.concat(sent.stream().limit(MAX_MESSAGES), view.work().stream()).toList();
+              return new MachineView(
+                  view.stateType(),
+                  view.state(),
+                  view.problem(),
+                  work,
+                  mayHaveMore,
+                  view.timeline());
+            });
+  }
+
+  private static CompletionStage<Found> search(ApiRequest request, MachineReplicaReport receiver) {
+    String type = receiver.state().type();
+    return MachineTypeClient.authorize(request, Operation.READ, type)
+        .read(
+            "Searching for parked messages",
+            receiver.partition().partition(),
+            ParkedWorkPage.Request.first("", request.text("id")).call())
+        .thenApply(ParkedWorkPage::decode)
+        .thenApply(
+            page ->
+                new Found(
+                    page.items().stream()
+                        .filter(it -> it.work().otherType().equals(request.text("type")))
+                        .map(it -> asSent(type, it))
+                        .toList(),
+                    page.next() >= 0))
+        .toCompletableFuture()
+        .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .exceptionally(failure -> new Found(List.of(), true));
+  }
+
+  /**
+   * The result has no key, because the message can be retried or discarded only at its receiver.
+   */
+  private static Work asSent(String receiverType, ParkedWorkPage.Item item) {
+    Work parked = item.work();
+    return new Work(
+        "message to",
+        "",
+        receiverType,
+        item.machineId(),
+        parked.type(),
+        parked.value(),
+        parked.progress());
+  }
+}

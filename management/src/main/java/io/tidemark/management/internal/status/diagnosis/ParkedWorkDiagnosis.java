@@ -1,0 +1,95 @@
+package io.tidemark.management.internal.status.diagnosis;
+
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.machine.internal.core.MachinesStatus;
+import io.tidemark.machine.internal.core.timers.ParkedWorkCause;
+import io.tidemark.management.internal.status.ClusterView;
+import io.tidemark.management.internal.status.MachineReplicaReport;
+import io.tidemark.management.internal.status.MachineSummary;
+import io.tidemark.management.internal.status.QuantityFormatter;
+import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Reports one problem for each cause of parked work, with its count in the whole cluster. An API
+ * outage thus appears once however many nodes it affects, and does not hide a rarer failure.
+ */
+final class ParkedWorkDiagnosis {
+  private static final int MAX_CAUSES_PER_TYPE = 10;
+
+  private ParkedWorkDiagnosis() {}
+
+  static List<Problem> of(ClusterView view) {
+    List<Problem> found = new ArrayList<>();
+    MachineSummary.leadersOf(view).stream()
+        .map(MachineReplicaReport::state)
+        .filter(it -> it.parked() > 0)
+        .collect(Collectors.groupingBy(MachinesStatus::type, TreeMap::new, Collectors.toList()))
+        .forEach((type, partitions) -> addProblems(type, partitions, found));
+    return found;
+  }
+
+  private static void addProblems(
+      String type, List<MachinesStatus> partitions, List<Problem> found) {
+    long others = partitions.stream().mapToLong(MachinesStatus::parked).sum();
+    for (ParkedWorkCause cause : mainCausesIn(partitions)) {
+      found.add(problemOf(type, cause).withWork(new Problem.Work(type, cause.id(), cause.count())));
+      others -= cause.count();
+    }
+    if (others > 0) {
+      found.add(
+          Kind.WORK_PARKED.of(
+              "Type '%s' has %s with causes that are not shown here.",
+              type, QuantityFormatter.count(others, "more parked item")));
+    }
+  }
+
+  /** Takes the largest cause of each command first, so that no command crowds out the others. */
+  private static List<ParkedWorkCause> mainCausesIn(List<MachinesStatus> partitions) {
+    Map<String, ParkedWorkCause> byId = new TreeMap<>();
+    partitions.forEach(
+        status ->
+            status.parkedCauses().forEach(it -> byId.merge(it.id(), it, ParkedWorkCause::plus)));
+    List<ParkedWorkCause> bySize =
+        byId.values().stream().sorted(Comparator.comparingLong(it -> -it.count())).toList();
+    Map<String, ParkedWorkCause> largest = new LinkedHashMap<>();
+    bySize.forEach(it -> largest.putIfAbsent(it.command(), it));
+    return Stream.concat(largest.values().stream(), bySize.stream())
+        .distinct()
+        .limit(MAX_CAUSES_PER_TYPE)
+        // An order by count would move the dashboard's buttons whenever the counts change.
+        .sorted(Comparator.comparing(ParkedWorkCause::command).thenComparing(ParkedWorkCause::id))
+        .toList();
+  }
+
+  private static Problem problemOf(String type, ParkedWorkCause cause) {
+    String verb = cause.count() == 1 ? "is" : "are";
+    String label = cause.count() == 1 ? "Reason: " : "For example: ";
+    if (type.equals(TopicName.JOBS_TYPE)) {
+      String jobs = QuantityFormatter.count(cause.count(), "scheduled job");
+      Problem problem =
+          cause.command().equals("OverdueRun")
+              ? Kind.JOB_OVERDUE.of("%s %s overdue.", jobs, verb)
+              : Kind.WORK_PARKED.of("%s %s failing.", jobs, verb);
+      // The job's timer throws this exception only in order to be parked.
+      return problem.withData(
+          label + cause.example().replaceFirst("^java.lang.IllegalStateException: ", ""));
+    }
+    return Kind.WORK_PARKED
+        .of(
+            "%s (%s) of type '%s' %s parked%s.",
+            QuantityFormatter.count(cause.count(), cause.kind()),
+            cause.command(),
+            type,
+            verb,
+            cause.isMixed() ? " for various reasons" : "")
+        .withData(label + cause.example());
+  }
+}

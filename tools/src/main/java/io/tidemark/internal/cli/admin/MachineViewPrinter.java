@@ -1,0 +1,89 @@
+package io.tidemark.internal.cli.admin;
+
+import io.tidemark.internal.text.EscapingPrinter;
+import io.tidemark.machine.internal.core.ParkedWorkPage;
+import io.tidemark.machine.internal.core.model.MachineView;
+import java.time.Instant;
+
+/** Prints state machines and their work for a terminal. */
+final class MachineViewPrinter {
+  private MachineViewPrinter() {}
+
+  static void printParked(ParkedWorkPage.Item item) {
+    MachineView.Work work = item.work();
+    String sender =
+        work.otherId().isEmpty() ? "" : " from" + other(work.otherType(), work.otherId());
+    print(
+        "%s  %s  %s%s  attempt %s: %s"
+            .formatted(
+                item.machineId(),
+                work.key(),
+                work.type(),
+                sender,
+                work.progress().attempts(),
+                work.progress().reason()));
+  }
+
+  static void printMachine(MachineView view) {
+    print(
+        view.problem().isEmpty()
+            ? "State: " + (view.stateType() + " " + view.state()).strip()
+            : "The state is not shown: " + view.problem());
+    print("");
+    print("Waiting for:" + (view.work().isEmpty() && !view.hasMoreWork() ? " nothing" : ""));
+    view.work().forEach(MachineViewPrinter::printWork);
+    if (view.hasMoreWork()) {
+      print("  There may be more.");
+    }
+    print("");
+    print("Timeline, newest first:" + (view.timeline().entries().isEmpty() ? " empty" : ""));
+    for (MachineView.Entry it : view.timeline().entries()) {
+      print(
+          "  %-24s  %s %s%s: %s %s"
+              .formatted(
+                  Instant.ofEpochMilli(it.timeMs()),
+                  it.kind(),
+                  it.action(),
+                  other(it.otherType(), it.otherId()),
+                  it.type(),
+                  it.value()));
+    }
+    if (view.timeline().hasGaps()) {
+      print(
+          "  Parts of the log were skipped, so work that started or ended without an event may be missing.");
+    }
+  }
+
+  private static void printWork(MachineView.Work work) {
+    MachineView.Progress progress = work.progress();
+    print(
+        "  %s%s: %s %s"
+            .formatted(
+                work.name(), other(work.otherType(), work.otherId()), work.type(), work.value()));
+    String where = work.key().isEmpty() ? "" : ", key '%s'".formatted(work.key());
+    String status =
+        progress.attempts() == 0
+            ? "pending"
+            : "PARKED after attempt " + progress.attempts() + where;
+    print(
+        "    "
+            + status
+            + time(", stored ", progress.sinceMs())
+            + time(", runs ", progress.dueMs()));
+    progress.reason().lines().forEach(line -> print("    " + line));
+    progress.trace().lines().forEach(line -> print("      " + line));
+  }
+
+  private static String other(String type, String id) {
+    return id.isEmpty() ? "" : " %s '%s'".formatted(type, id);
+  }
+
+  private static String time(String label, long ms) {
+    return ms < 0 ? "" : label + Instant.ofEpochMilli(ms);
+  }
+
+  /** IDs, values and reasons may have any characters, also those that control a terminal. */
+  private static void print(String line) {
+    EscapingPrinter.out().println(line);
+  }
+}
