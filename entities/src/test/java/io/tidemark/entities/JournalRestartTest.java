@@ -15,11 +15,12 @@ import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.cluster.internal.journal.store.EventStore;
 import io.tidemark.cluster.internal.journal.store.SnapshotStore;
 import io.tidemark.cluster.internal.node.Node;
-import io.tidemark.internal.journal.IndexCheckpointFile;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.actor.PartitionReplica;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -67,9 +68,13 @@ class JournalRestartTest {
               .journal()
               .partitions()
               .get(JournalTopic.DEFAULT.partitionOf(StreamId.Kind.EVENTS.of("E|1")));
-      IndexCheckpointFile file =
-          IndexCheckpointFile.of(before.storage(), PartitionReplica.persistenceId(partition, 1));
-      await().atMost(Duration.ofSeconds(60)).until(() -> file.read().isPresent());
+      Path file =
+          before
+              .storage()
+              .logs()
+              .folder(PartitionReplica.persistenceId(partition, 1))
+              .resolve("streams");
+      await().atMost(Duration.ofSeconds(60)).until(() -> Files.exists(file));
 
       kit.kill(1);
       long killedAt = System.nanoTime();

@@ -6,6 +6,7 @@ import io.tidemark.machine.internal.codec.OperatorCommandCodec;
 import io.tidemark.machine.internal.codec.StateCodec;
 import io.tidemark.machine.internal.codec.ValueCodec;
 import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
+import io.tidemark.machine.internal.codec.schema.SchemaFingerprint;
 import io.tidemark.machine.internal.codec.schema.StructuralEquality;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
 import io.tidemark.machine.internal.core.call.ExternalCallProgress;
@@ -55,6 +56,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   private final OperatorCommandCodec operatorCommands;
   private final ValueCodec events;
   private final StateCodec states;
+  private final String schemaFingerprint;
   private final StructuralEquality equality;
   private final MachineMessageCodec messages;
   private final ExternalCallAdapter outside;
@@ -92,6 +94,16 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
     this.outside = new ExternalCallAdapter(name, codecs, functions, handlers);
     this.formerEmpty = handlers.changes().ofKind(SchemaChangeStep.EmptyState.class);
     snapshot(empty);
+    this.schemaFingerprint =
+        SchemaFingerprint.of(
+                handlers.events().keySet(), TypeIntrospection.classOf(empty), handlers.changes())
+            + "/"
+            + StateFingerprint.of(empty, 0);
+  }
+
+  @Override
+  public String schemaFingerprint() {
+    return schemaFingerprint;
   }
 
   @Override

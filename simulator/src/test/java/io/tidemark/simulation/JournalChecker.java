@@ -5,24 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalTopic;
 import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.cluster.internal.journal.state.JournalState;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.PartitionState;
-import io.tidemark.internal.standby.ReplicatedState;
-import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.stream.StreamHead;
-import io.tidemark.internal.stream.StreamIndexCheckpoint;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.SeededRandom;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -40,9 +31,6 @@ public final class JournalChecker implements Workload {
   private final Map<Integer, JournalHistory> histories = new HashMap<>();
   private final List<SimulatedEntities> users = new ArrayList<>();
   private JournalTailReader tail;
-
-  /** A checkpoint is in its log's folder, and so is lost with the log. */
-  public final Map<SimulatedLog, byte[]> checkpoints = new IdentityHashMap<>();
 
   /** The writes that must never be committed, with their streams. */
   final Map<String, StreamId> refused = new TreeMap<>();
@@ -77,42 +65,6 @@ public final class JournalChecker implements Workload {
   public SimulatedEntities newUser(char name, int localBroker) {
     users.add(new SimulatedEntities(sim, name, localBroker));
     return users.get(users.size() - 1);
-  }
-
-  ReplicatedState stateOn(SimulatedNode node, ReplicatedStateContext host) {
-    return new JournalState(
-        host,
-        new JournalState.Setup(
-            sim.random.uuid(),
-            restore(checkpoints.get(node.log(host.partition()))),
-            checkpoint -> store(node.log(host.partition()), checkpoint),
-            0));
-  }
-
-  private void store(SimulatedLog log, StreamIndexCheckpoint checkpoint) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    try {
-      checkpoint.write(out);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    if (log != null) {
-      checkpoints.put(log, out.toByteArray());
-    }
-  }
-
-  private StreamIndexCheckpoint restore(byte[] bytes) {
-    if (bytes == null) {
-      return null;
-    }
-    try {
-      StreamIndexCheckpoint checkpoint =
-          StreamIndexCheckpoint.read(new ByteArrayInputStream(bytes), bytes.length);
-      sim.coverage.count("checkpoint-read");
-      return checkpoint;
-    } catch (IOException damaged) {
-      return null;
-    }
   }
 
   /** The simulated topic has fewer partitions than the journal. */

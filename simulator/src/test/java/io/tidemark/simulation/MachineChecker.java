@@ -47,6 +47,9 @@ public final class MachineChecker implements Workload {
   /** So small that snapshots need chunks, and machines leave the heap. */
   public MachineSettings settings = MachineSettings.DEFAULT.withSnapshots(150, 12);
 
+  /** The least growth of a log between two periodic checkpoints. */
+  public long checkpointBytes = 200;
+
   public long sessionNanos = 60_000 * MS;
   RoundPacerSettings pacing = RoundPacerSettings.DEFAULT;
   private int fetchBytes = 1 << 20;

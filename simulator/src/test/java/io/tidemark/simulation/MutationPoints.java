@@ -47,6 +47,7 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.stream.StateCheckpoint;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.simulation.model.AccountPosting;
 import java.util.List;
@@ -217,6 +218,12 @@ public class MutationPoints {
   public BiConsumer<Payload, Throwable> outcomeOf(
       SimulatedNode node, AccountPosting call, BiConsumer<Payload, Throwable> right) {
     return right;
+  }
+
+  /** The origin that a standby finds in its checkpoint, given the origin that would fit its log. */
+  public StateCheckpoint.Origin checkpointOrigin(
+      StateCheckpoint.Origin stored, Supplier<StateCheckpoint.Origin> fitting) {
+    return stored;
   }
 
   public ReplicatedState state(ReplicatedState state) {

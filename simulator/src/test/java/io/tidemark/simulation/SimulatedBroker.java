@@ -216,6 +216,7 @@ public final class SimulatedBroker {
   }
 
   public void leave() {
+    standbys.values().forEach(SimulatedStandby::prepareStop);
     give(new BrokerInput.LeaveRequested());
   }
 

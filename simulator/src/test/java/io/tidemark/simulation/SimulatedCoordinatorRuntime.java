@@ -68,6 +68,10 @@ public final class SimulatedCoordinatorRuntime {
     }
   }
 
+  void prepareStop() {
+    perform(core().prepareStop(() -> sim.coverage.count("checkpoint-at-stop")));
+  }
+
   void stop() {
     stopped = true;
     core.stop();

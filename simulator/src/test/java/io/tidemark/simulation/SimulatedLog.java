@@ -31,6 +31,9 @@ import java.util.Map;
  * the writer.
  */
 public final class SimulatedLog {
+  /** The standby's checkpoint, or null. It is in the log's folder, and so is lost with the log. */
+  public byte[] checkpoint;
+
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
   private final PartitionId partition;

@@ -1,14 +1,19 @@
 package io.tidemark.simulation;
 
+import io.tidemark.cluster.internal.journal.state.JournalState;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.Standby;
 import io.tidemark.internal.standby.StandbyStatus;
+import io.tidemark.internal.standby.checkpoint.CheckpointLoader;
+import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
 import io.tidemark.machine.internal.core.MachineHost;
 import io.tidemark.machine.internal.core.MachinesStatus;
+import java.util.UUID;
 
 /** The standby of one replica in a process, as a node hosts it. */
 public final class SimulatedStandby {
@@ -27,6 +32,15 @@ public final class SimulatedStandby {
 
   public ReplicatedState state;
 
+  public final SimulatedCheckpoints checkpoints = new SimulatedCheckpoints(this);
+
+  /** Whether the standby has read its log from the start, instead of using a checkpoint. */
+  public boolean hasReadWholeLog;
+
+  CheckpointLoader.Target applier;
+  private ReplicatedState unmutated;
+  private boolean isCompared;
+
   SimulatedStandby(SimulatedBroker broker, PartitionId partition) {
     this.broker = broker;
     this.partition = partition;
@@ -40,13 +54,19 @@ public final class SimulatedStandby {
             sim.machines.sessionNanos,
             () ->
                 sim.journal.diskFull != null ? sim.journal.diskFull : broker.node().space.refusal(),
-            memory);
+            memory,
+            new CheckpointScheduler.Setup(checkpoints, sim.machines.checkpointBytes));
     this.runtime =
         new SimulatedCoordinatorRuntime(
             broker,
             new Standby(setup, 0, () -> sim.machines.work).pacedBy(sim.machines.pacing),
-            (request, answer, next) ->
-                sim.rules.standbyAsks(this, sim.machines.limited(request), answer, next));
+            (request, answer, next) -> {
+              hasReadWholeLog |=
+                  request instanceof FetchRequest it
+                      && it.fetchOffset() == 0
+                      && host.applied() == 0;
+              sim.rules.standbyAsks(this, sim.machines.limited(request), answer, next);
+            });
   }
 
   private ReplicatedState create(ReplicatedStateContext newer) {
@@ -55,20 +75,32 @@ public final class SimulatedStandby {
       sim.coverage.count("standby-reloaded");
     }
     host = sim.rules.host(newer);
-    String topic = host.image().topicsById().get(partition.topicId()).name();
-    state =
-        sim.rules.state(
-            topic.equals(TopicName.JOURNAL)
-                ? sim.journal.stateOn(broker.node(), host)
-                : new MachineHost<>(
-                    sim.machines.logicOn(broker.node(), topic), host, sim.random.uuid()));
+    applier = (CheckpointLoader.Target) newer;
+    unmutated = newState(host, sim.random.uuid());
+    state = sim.rules.state(unmutated);
     return state;
+  }
+
+  ReplicatedState newState(ReplicatedStateContext context, UUID salt) {
+    String topic = host.image().topicsById().get(partition.topicId()).name();
+    return topic.equals(TopicName.JOURNAL)
+        ? new JournalState(context, salt)
+        : new MachineHost<>(
+            broker.node().sim.machines.logicOn(broker.node(), topic), context, salt);
+  }
+
+  public void prepareStop() {
+    runtime.prepareStop();
   }
 
   private void ticked(StandbyStatus newer) {
     broker.standbySet.reported(newer, broker.node().clock());
     status = newer;
     ticks++;
+    if (!isCompared && !hasReadWholeLog && host.isCaughtUp()) {
+      isCompared = true;
+      CheckpointChecker.compareWithFullLoad(this, unmutated);
+    }
     if (newer.state() instanceof MachinesStatus) {
       broker.node().sim.machines.ticked(broker.node(), newer);
     }

@@ -1,7 +1,11 @@
 package io.tidemark.internal.stream;
 
 import io.tidemark.internal.log.compaction.KeyHash;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -21,13 +25,15 @@ public final class StreamIndex {
   /** The longs of an entry: two of the hash, the number, and the offset + 1. All 0 when free. */
   static final int WORDS = 4;
 
+  static final int ENTRY_BYTES = WORDS * Long.BYTES;
+  private static final int CHUNK_ENTRIES = 2 << 10;
   private static final int NUMBER = 2;
   private static final int END = 3;
   private static final int LEAST_SLOTS = 16;
   private static final int MAX_SLOTS = (Integer.MAX_VALUE - 8) / WORDS;
 
-  private final UUID salt;
-  private final KeyHash hash;
+  private UUID salt;
+  private KeyHash hash;
 
   /** Null without groups. */
   private ToIntFunction<ByteBuffer> groups;
@@ -50,8 +56,8 @@ public final class StreamIndex {
   }
 
   /**
-   * An index for {@link #forEachIn}. A key's group replaces 32 bits of its hash. Do not copy or
-   * store it.
+   * An index for {@link #forEachIn}. A key's group replaces 32 bits of its hash. A copy has no
+   * groups, and is only good for a checkpoint.
    */
   public static StreamIndex grouped(UUID salt, ToIntFunction<ByteBuffer> groups) {
     StreamIndex index = new StreamIndex(salt);
@@ -149,12 +155,54 @@ public final class StreamIndex {
     return new StreamIndex(salt, table.clone(), size);
   }
 
-  UUID salt() {
-    return salt;
+  /**
+   * Continues with the salt and the entries of another index, which must not be used afterwards.
+   */
+  void takeOver(StreamIndex other) {
+    salt = other.salt;
+    hash = other.hash;
+    table = other.table;
+    size = other.size;
   }
 
-  long[] table() {
-    return table;
+  /** Writes the number of entries, the salt and the entries. Free slots take no space. */
+  void write(DataOutputStream out) throws IOException {
+    out.writeInt(size);
+    out.writeLong(salt.getMostSignificantBits());
+    out.writeLong(salt.getLeastSignificantBits());
+    ByteBuffer chunk = ByteBuffer.allocate(Math.min(size + 1, CHUNK_ENTRIES) * ENTRY_BYTES);
+    LongBuffer words = chunk.asLongBuffer();
+    for (int at = 0; at < table.length; at += WORDS) {
+      if (!isFree(at) && !words.put(table, at, WORDS).hasRemaining()) {
+        out.write(chunk.array());
+        words.clear();
+      }
+    }
+    out.write(chunk.array(), 0, words.position() * Long.BYTES);
+  }
+
+  /** Reads what {@link #write} has written after the number of entries. */
+  static StreamIndex read(DataInputStream in, int entries) throws IOException {
+    if (entries >= MAX_SLOTS) {
+      throw new IOException("an index cannot have %s entries".formatted(entries));
+    }
+    int slots = Math.min(MAX_SLOTS, Math.max(LEAST_SLOTS, entries + entries / 3));
+    UUID salt = new UUID(in.readLong(), in.readLong());
+    StreamIndex index = new StreamIndex(salt, new long[slots * WORDS], entries);
+    ByteBuffer chunk = ByteBuffer.allocate(Math.min(entries, CHUNK_ENTRIES) * ENTRY_BYTES);
+    for (int left = entries; left > 0; left -= CHUNK_ENTRIES) {
+      int count = Math.min(left, CHUNK_ENTRIES);
+      in.readFully(chunk.array(), 0, count * ENTRY_BYTES);
+      LongBuffer words = chunk.asLongBuffer();
+      for (int from = 0; from < count * WORDS; from += WORDS) {
+        int at = index.find(words.get(from), words.get(from + 1));
+        if (!index.isFree(at) || words.get(from + END) <= 0) {
+          throw new IOException("an entry of an index is repeated, or has no offset");
+        }
+        words.get(from, index.table, at, WORDS);
+      }
+    }
+    return index;
   }
 
   private int find(ByteBuffer key) {
@@ -176,18 +224,6 @@ public final class StreamIndex {
       at = next(at);
     }
     return at;
-  }
-
-  /** Checks a table from a checkpoint. Without a free slot, a lookup would never end. */
-  boolean isWellFormed() {
-    if (table.length % WORDS != 0 || slots() < LEAST_SLOTS || size >= slots()) {
-      return false;
-    }
-    int used = 0;
-    for (int at = 0; at < table.length; at += WORDS) {
-      used += isFree(at) ? 0 : 1;
-    }
-    return used == size;
   }
 
   private void grow() {

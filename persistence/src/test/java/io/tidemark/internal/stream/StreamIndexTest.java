@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
@@ -29,14 +30,19 @@ class StreamIndexTest {
     return ByteBuffer.allocate(4).putInt(0, number);
   }
 
-  private static byte[] bytesOf(StreamIndexCheckpoint checkpoint) throws IOException {
+  private static byte[] bytesOf(StreamIndex index, byte[] fields) throws IOException {
     var out = new ByteArrayOutputStream();
-    checkpoint.write(out);
+    new StateCheckpoint(
+            new StateCheckpoint.Origin("log", "schema", 1, 2),
+            ByteBuffer.wrap(fields),
+            ByteBuffer.allocate(2),
+            List.of(index))
+        .write(out);
     return out.toByteArray();
   }
 
-  private static StreamIndexCheckpoint read(byte[] bytes) throws IOException {
-    return StreamIndexCheckpoint.read(new ByteArrayInputStream(bytes), bytes.length);
+  private static StateCheckpoint read(byte[] bytes) throws IOException {
+    return StateCheckpoint.read(new ByteArrayInputStream(bytes), bytes.length);
   }
 
   @Test
@@ -54,13 +60,14 @@ class StreamIndexTest {
       }
     }
 
-    StreamIndexCheckpoint loaded = read(bytesOf(new StreamIndexCheckpoint(index, new byte[] {9})));
+    StateCheckpoint loaded = read(bytesOf(index, new byte[] {9}));
 
-    assertEquals(expected.size(), loaded.index().size());
+    assertEquals(expected.size(), loaded.indexes().get(0).size());
     for (int key = 0; key < 5_001; key++) {
-      assertEquals(expected.getOrDefault(key, StreamHead.NONE), loaded.index().get(key(key)));
+      assertEquals(
+          expected.getOrDefault(key, StreamHead.NONE), loaded.indexes().get(0).get(key(key)));
     }
-    assertArrayEquals(new byte[] {9}, loaded.rest());
+    assertArrayEquals(new byte[] {9}, loaded.fields().array());
   }
 
   @Test
@@ -77,7 +84,7 @@ class StreamIndexTest {
   @Test
   void a_checkpoint_with_any_damaged_or_missing_byte_is_rejected() throws IOException {
     index.put(key(1), new StreamHead(1, 1));
-    byte[] bytes = bytesOf(new StreamIndexCheckpoint(index, new byte[3]));
+    byte[] bytes = bytesOf(index, new byte[3]);
 
     for (int i = 0; i < bytes.length; i++) {
       byte[] damaged = bytes.clone();
@@ -89,23 +96,22 @@ class StreamIndexTest {
   }
 
   @Test
-  void a_checkpoint_whose_table_has_no_free_slot_is_rejected() throws IOException {
+  void a_checkpoint_with_a_repeated_entry_is_rejected() throws IOException {
     long[] full = new long[16 * StreamIndex.WORDS];
     Arrays.fill(full, 1);
-    byte[] bytes =
-        bytesOf(new StreamIndexCheckpoint(new StreamIndex(index.salt(), full, 1), new byte[0]));
+    byte[] bytes = bytesOf(new StreamIndex(new UUID(1, 1), full, 16), new byte[0]);
 
     assertThrows(IOException.class, () -> read(bytes));
   }
 
   @ParameterizedTest
-  @CsvSource({"2000, a third of the heap", "63000, 1/64 of the heap"})
+  @CsvSource({"2000, a quarter of the heap", "63000, 1/64 of the heap"})
   void a_checkpoint_that_is_too_large_is_rejected_after_its_header(long heapBytes, String reason)
       throws IOException {
-    byte[] bytes = bytesOf(new StreamIndexCheckpoint(index, new byte[1_000]));
-    var header = new ByteArrayInputStream(bytes, 0, 32);
+    byte[] bytes = bytesOf(index, new byte[1_000]);
+    var header = new ByteArrayInputStream(bytes, 0, 33);
 
-    assertThatThrownBy(() -> StreamIndexCheckpoint.read(header, bytes.length, heapBytes))
+    assertThatThrownBy(() -> StateCheckpoint.read(header, bytes.length, heapBytes))
         .isInstanceOf(IOException.class)
         .hasMessageContaining(reason);
   }

@@ -47,6 +47,14 @@ public interface CoordinatorCore {
     return List.of();
   }
 
+  /**
+   * Saves what speeds up the node's next start, and then runs {@code done}. The core keeps working.
+   */
+  default List<CoordinatorRuntimeEffect> prepareStop(Runnable done) {
+    done.run();
+    return List.of();
+  }
+
   /** Refuses the requests that wait. */
   void stop();
 }

@@ -21,6 +21,11 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.RecordReader;
 import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.standby.checkpoint.CheckpointLoader;
+import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
+import io.tidemark.internal.stream.StateCheckpoint;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +46,8 @@ import java.util.function.Supplier;
  * <p>Invariant: a complete state equals the result of applying the uncompacted log up to the same
  * offset (M11).
  */
-final class LogApplier implements ReplicatedStateContext {
+final class LogApplier
+    implements ReplicatedStateContext, CheckpointLoader.Target, CheckpointScheduler.Source {
   private static final int FETCH_BYTES = 1 << 20;
   private static final int SMALL_FETCH_BYTES = 32 << 10;
   private static final int FETCH_WAIT_MS = 2_000;
@@ -62,7 +68,10 @@ final class LogApplier implements ReplicatedStateContext {
   private final MemoryBudget memory;
   private final List<MemoryAccount> accounts = new ArrayList<>();
   private final MemoryAccount fetchMemory;
+  private final MemoryAccount checkpointMemory;
+  private final CheckpointScheduler checkpoints;
   private int maxBytes;
+  private int appliedEpoch;
   private long applied;
 
   /**
@@ -74,7 +83,9 @@ final class LogApplier implements ReplicatedStateContext {
   /** The lowest bound of removed tombstones in all that was read. */
   private long leastRemovedBelow = Long.MAX_VALUE;
 
-  private boolean isUnverifiedCheckpoint;
+  /** Null once it is decided whether the state begins at a checkpoint. */
+  private CheckpointLoader loader;
+
   private boolean fetching;
   private long fetchAt;
   private boolean unreadable;
@@ -92,29 +103,93 @@ final class LogApplier implements ReplicatedStateContext {
       Function<ReplicatedStateContext, ReplicatedState> create,
       Supplier<String> diskFull,
       MemoryBudget memory,
+      CheckpointScheduler checkpoints,
       boolean isReload) {
+    this.checkpoints = checkpoints;
     this.partition = partition;
     this.sender = sender;
     this.isReload = isReload;
     this.diskFull = diskFull;
     this.memory = memory;
     this.sessionMemory = memory(MemoryCategory.SESSIONS);
+    this.checkpointMemory = memory(MemoryCategory.COMPACTION);
     this.fetchMemory = memory(MemoryCategory.READS);
     runtime.uncleanEpoch = sender.image.partition(partition).uncleanEpoch();
     imageChanged();
     this.state = create.apply(this);
     this.guarded = new StateExceptionGuard(state, this::fault);
-    restoreCheckpoint();
+    if (isReload) {
+      checkpoints.invalidate();
+    } else {
+      loader = checkpoints.newLoader(partition, this);
+    }
   }
 
-  private void restoreCheckpoint() {
+  @Override
+  public StateCheckpoint.Origin origin() {
+    String log =
+        sender.image.clusterId()
+            + "/"
+            + partition.topicId()
+            + "/"
+            + partition.partition()
+            + "/"
+            + runtime.uncleanEpoch;
+    return new StateCheckpoint.Origin(log, state.checkpointSchema(), applied, appliedEpoch);
+  }
+
+  @Override
+  public long checkpointBytes() {
+    return state.checkpointBytes() + sessionMemory.bytes();
+  }
+
+  @Override
+  public Supplier<StateCheckpoint> capture() {
+    CheckpointWriter out = new CheckpointWriter();
+    out.fields.bytes(runtime.checkpoint());
+    state.writeCheckpoint(out);
+    StateCheckpoint.Origin origin = origin();
+    return () -> out.finish(origin);
+  }
+
+  void checkpointIfDue() {
+    if (leads) {
+      checkpoints.pollLog(partition, applied);
+    }
+    checkpoints.advance(this, checkpointMemory);
+  }
+
+  @Override
+  public void startWithoutCheckpoint(String reason) {
+    loader = null;
+    checkpoints.invalidate();
+    if (reason != null) {
+      sender.report(
+          false,
+          "Broker %s reads the whole log of %s instead of its checkpoint, because %s",
+          sender.self,
+          sender.image.nameOf(partition),
+          reason);
+    }
+  }
+
+  @Override
+  public void restore(StateCheckpoint checkpoint, FetchResponse.Cleaned cleaned) {
+    loader = null;
+    if (reloadReason != null) {
+      return;
+    }
     try {
-      ByteBuffer checkpoint = state.restoreCheckpoint();
-      if (checkpoint != null) {
-        applied = runtime.restore(checkpoint);
-        leastRemovedBelow = 0;
-        isUnverifiedCheckpoint = true;
-      }
+      CheckpointReader in = new CheckpointReader(checkpoint);
+      runtime.restore(in.fields.bytes());
+      state.readCheckpoint(in);
+      in.requireEnd();
+      applied = checkpoint.origin().offset();
+      appliedEpoch = checkpoint.origin().leaderEpoch();
+      completeAt = cleaned.highWatermark();
+      leastRemovedBelow = 0;
+      checkpoints.restored(applied);
+      checkpoints.observe(cleaned);
     } catch (RuntimeException e) {
       // A checkpoint is only a cache. Part of it may have been loaded, so the state is replaced.
       String reason =
@@ -134,7 +209,9 @@ final class LogApplier implements ReplicatedStateContext {
   }
 
   void follow() {
-    if (!fetching && !leads && sender.now >= fetchAt) {
+    if (loader != null) {
+      loader.advance();
+    } else if (!fetching && !leads && sender.now >= fetchAt) {
       fetching = true;
       int waitMs = caughtUp ? FETCH_WAIT_MS : 0;
       // After a start, all partitions of the node load at once.
@@ -167,8 +244,7 @@ final class LogApplier implements ReplicatedStateContext {
     }
     if (error == ErrorCode.NONE) {
       applyFetched(response);
-    } else if (error == ErrorCode.OFFSET_OUT_OF_RANGE && isUnverifiedCheckpoint) {
-      discard("its checkpoint is ahead of the log");
+
     } else if (error.isRetriable() || error == ErrorCode.OFFSET_OUT_OF_RANGE) {
       // OFFSET_OUT_OF_RANGE is temporary while the replica copies its leader's log again.
       caughtUp &= error.isRetriable();
@@ -184,12 +260,13 @@ final class LogApplier implements ReplicatedStateContext {
       discard("the cleaner has removed deletions that it had not applied");
       return;
     }
-    isUnverifiedCheckpoint = false;
+    checkpoints.observe(cleaned);
     long before = applied;
     for (RecordBatch batch : validBatches(response.records())) {
       if (batch.nextOffset() > response.highWatermark()) {
         break;
       }
+      appliedEpoch = batch.leaderEpoch();
       state.epochAt(batch.leaderEpoch(), batch.baseOffset());
       for (RecordReader reader = batch.reader(); reader.next(); ) {
         if (reader.offset() >= applied) {
@@ -244,13 +321,16 @@ final class LogApplier implements ReplicatedStateContext {
 
   void apply(Record record, Object attachment) {
     applied = record.offset() + 1;
+    checkpoints.applied(
+        record.key().remaining() + (record.value() == null ? 0 : record.value().remaining()));
     if (!runtime.apply(record, attachment)) {
       state.apply(record, attachment);
     }
   }
 
-  boolean isComplete() {
-    return applied >= completeAt && reloadReason == null;
+  @Override
+  public boolean isComplete() {
+    return loader == null && applied >= completeAt && reloadReason == null;
   }
 
   /** Ends this state. No callback reaches it afterwards. */
@@ -362,11 +442,6 @@ final class LogApplier implements ReplicatedStateContext {
         then.accept(result);
       }
     };
-  }
-
-  @Override
-  public ByteBuffer checkpoint() {
-    return runtime.checkpoint(applied);
   }
 
   @Override

@@ -3,6 +3,8 @@ package io.tidemark.internal.standby;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
@@ -130,14 +132,25 @@ public interface ReplicatedState {
   }
 
   /**
-   * Loads the state's checkpoint, if it has one. This is called once, before any other method. If
-   * it throws, the checkpoint is reported as damaged, and a new state is built from the log.
-   *
-   * @return the bytes of {@link ReplicatedStateContext#checkpoint} that were stored with the
-   *     checkpoint, or null to begin at the start of the log
+   * Saves all that {@link #apply} has built, but nothing that a leader has only appended. The state
+   * is complete when this is called.
    */
-  default ByteBuffer restoreCheckpoint() {
-    return null;
+  void writeCheckpoint(CheckpointWriter out);
+
+  /**
+   * Loads what {@link #writeCheckpoint} has saved, before any record is applied. If this throws,
+   * the checkpoint is reported as damaged, and a new state is built from the log.
+   */
+  void readCheckpoint(CheckpointReader in);
+
+  /** Estimates the heap that {@link #writeCheckpoint} takes for its copies. */
+  default long checkpointBytes() {
+    return 0;
+  }
+
+  /** Identifies the code that reads the records. A checkpoint with another value is not used. */
+  default String checkpointSchema() {
+    return "";
   }
 
   /** An immutable value for monitoring, which becomes part of the replica's status; or null. */

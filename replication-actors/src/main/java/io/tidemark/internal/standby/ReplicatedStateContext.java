@@ -96,17 +96,7 @@ public interface ReplicatedStateContext {
    */
   void launch(Consumer<Consumer<Runnable>> work);
 
-  /**
-   * The runtime's own state at {@link #applied}: offset, sessions and version. Store it with a
-   * checkpoint, and return it from {@code restored}. Call it only when caught up, and not in {@code
-   * apply}.
-   */
-  ByteBuffer checkpoint();
-
-  /**
-   * Returns whether this state replaces one that did not fit the log (J7, M11). It must then ignore
-   * its checkpoint.
-   */
+  /** Returns whether this state replaces one that did not fit the log (J7, M11). */
   boolean isReload();
 
   /**

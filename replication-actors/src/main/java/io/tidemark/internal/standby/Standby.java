@@ -17,6 +17,7 @@ import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.retry.RoundPacerSettings;
+import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -64,8 +65,9 @@ public final class Standby implements CoordinatorCore {
       Consumer<StandbyStatus> status,
       long sessionTimeoutNanos,
       Supplier<String> diskFull,
-      MemoryBudget memory) {
-    /** For a disk and a memory that are never full. */
+      MemoryBudget memory,
+      CheckpointScheduler.Setup checkpoints) {
+    /** For a disk and a memory that are never full, and without checkpoints. */
     public Setup(
         int self,
         PartitionId partition,
@@ -79,13 +81,15 @@ public final class Standby implements CoordinatorCore {
           status,
           sessionTimeoutNanos,
           () -> null,
-          MemoryBudget.unlimited());
+          MemoryBudget.unlimited(),
+          CheckpointScheduler.Setup.NONE);
     }
   }
 
   private final Setup setup;
   private final CoordinatorRequestSender sender;
   private final LongSupplier work;
+  private final CheckpointScheduler checkpoints;
   private long workAtInput;
 
   /** Null until the metadata has the partition; so are the next three. */
@@ -123,6 +127,7 @@ public final class Standby implements CoordinatorCore {
     this.work = work;
     this.setup = setup;
     this.sender = new CoordinatorRequestSender(setup.self(), List.of(), firstRequestId);
+    this.checkpoints = new CheckpointScheduler(setup.checkpoints(), sender);
     sender.sinceInput = () -> work.getAsLong() - workAtInput;
   }
 
@@ -169,7 +174,13 @@ public final class Standby implements CoordinatorCore {
   private void load(boolean isReload) {
     applier =
         new LogApplier(
-            setup.partition(), sender, setup.state(), setup.diskFull(), setup.memory(), isReload);
+            setup.partition(),
+            sender,
+            setup.state(),
+            setup.diskFull(),
+            setup.memory(),
+            checkpoints,
+            isReload);
     reads = new StandbyReadQueue(applier, sender, pacing);
     watches = new StandbyReadQueue(applier, sender, pacing);
   }
@@ -252,6 +263,7 @@ public final class Standby implements CoordinatorCore {
           (double) applier.runtime.sessions.size() / SessionCommandProcessor.MAX_SESSIONS);
       reportVersion();
     }
+    applier.checkpointIfDue();
     setup.status().accept(status());
     return advance(true);
   }
@@ -331,6 +343,9 @@ public final class Standby implements CoordinatorCore {
     if (applier == null) {
       return FOLLOWER_TICK_MS;
     }
+    if (checkpoints.isStopping()) {
+      return FAST_TICK_MS;
+    }
     boolean leads = partition.leader() == setup.self();
     long ageMs = (sender.now - epochAt) / 1_000_000;
     if (leads ? leader == null || !leader.isActive() : sender.now - epochAt < SECOND) {
@@ -343,6 +358,17 @@ public final class Standby implements CoordinatorCore {
     }
     boolean isIdle = sender.now >= busyUntil && applier.isCaughtUp() && !applier.state.isDueSoon();
     return isIdle ? IDLE_TICK_MS : FOLLOWER_TICK_MS;
+  }
+
+  @Override
+  public List<CoordinatorRuntimeEffect> prepareStop(Runnable done) {
+    if (applier == null) {
+      done.run();
+    } else {
+      checkpoints.prepareStop(done);
+      applier.checkpointIfDue();
+    }
+    return sender.takeEffects();
   }
 
   @Override

@@ -103,15 +103,15 @@ public final class StandbyRuntimeRecords {
     return sessions.values().stream().mapToLong(it -> SESSION_BYTES + it.bytesFrom(0)).sum();
   }
 
-  ByteBuffer checkpoint(long applied) {
-    int bytes = 1 + 2 * Long.BYTES + 2 * Integer.BYTES + RevisionMapping.BYTES;
+  ByteBuffer checkpoint() {
+    int bytes = 1 + Long.BYTES + Integer.BYTES + RevisionMapping.BYTES;
     for (ReplicatedSession session : sessions.values()) {
       for (ReplicatedSession.Replies each : session.kept()) {
         bytes += 2 * Long.BYTES + LengthPrefixedList.bytesOf(each.value());
       }
     }
     ByteBuffer out = ByteBuffer.allocate(bytes).put(CHECKPOINT_VERSION);
-    out.putLong(applied).putLong(timestamp).putInt(version).putInt(uncleanEpoch);
+    out.putLong(timestamp).putInt(version);
     out.put(revisions.bytes());
     for (ReplicatedSession session : sessions.values()) {
       for (ReplicatedSession.Replies each : session.kept()) {
@@ -122,17 +122,12 @@ public final class StandbyRuntimeRecords {
     return out.flip();
   }
 
-  /** Returns the checkpoint's offset, or throws if the checkpoint is malformed. */
-  long restore(ByteBuffer checkpoint) {
+  /** Throws if the checkpoint is malformed. */
+  void restore(ByteBuffer checkpoint) {
     ByteBuffer in = checkpoint.duplicate();
     NewerFormatException.check("checkpoint of sessions", in.get(), CHECKPOINT_VERSION);
-    long applied = in.getLong();
-    if (applied < 0) {
-      throw new IllegalArgumentException("the offset %s is negative".formatted(applied));
-    }
     timestamp = in.getLong();
     version = in.getInt();
-    uncleanEpoch = in.getInt();
     revisions = RevisionMapping.get(in);
     while (in.hasRemaining()) {
       long id = in.getLong();
@@ -143,6 +138,5 @@ public final class StandbyRuntimeRecords {
       new ReplicatedSession.Replies(offset, value).checkSizes();
       in.position(in.position() + length);
     }
-    return applied;
   }
 }

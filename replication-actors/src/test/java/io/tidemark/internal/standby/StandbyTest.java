@@ -10,6 +10,7 @@ import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.PartitionId;
@@ -20,10 +21,16 @@ import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointStore;
+import io.tidemark.internal.stream.CheckpointWriter;
+import io.tidemark.internal.stream.StateCheckpoint;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -34,7 +41,25 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StandbyTest {
   private static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
 
-  /** Follows, and remembers its checkpoint as a journal does. */
+  private final class Store implements CheckpointStore {
+    @Override
+    public Optional<StateCheckpoint> read() {
+      return Optional.ofNullable(checkpoint);
+    }
+
+    @Override
+    public boolean write(StateCheckpoint newer) {
+      checkpoint = isDiskFull ? checkpoint : newer;
+      return !isDiskFull;
+    }
+
+    @Override
+    public boolean delete() {
+      checkpoint = null;
+      return true;
+    }
+  }
+
   private final class Follower implements ReplicatedState {
     private final ReplicatedStateContext host;
 
@@ -44,11 +69,13 @@ class StandbyTest {
     }
 
     @Override
-    public ByteBuffer restoreCheckpoint() {
-      if (isOwnPartMalformed && !host.isReload()) {
+    public void writeCheckpoint(CheckpointWriter out) {}
+
+    @Override
+    public void readCheckpoint(CheckpointReader in) {
+      if (isOwnPartMalformed) {
         throw new IllegalArgumentException("the bytes end inside a number");
       }
-      return host.isReload() ? null : checkpoint;
     }
 
     @Override
@@ -84,7 +111,8 @@ class StandbyTest {
   private final List<Runnable> slowQueries = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
   private boolean isOwnPartMalformed;
-  private ByteBuffer checkpoint;
+  private boolean isDiskFull;
+  private StateCheckpoint checkpoint;
   private MetadataImage image = MetadataImage.EMPTY;
   private Standby standby;
 
@@ -96,6 +124,7 @@ class StandbyTest {
     start();
     elected(0, List.of(1, 2));
     fetched(0, 2, FetchResponse.Cleaned.NONE);
+    tickAt(0);
   }
 
   private void add(MetadataRecord record) {
@@ -103,7 +132,18 @@ class StandbyTest {
   }
 
   private void start() {
-    standby = new Standby(new Standby.Setup(1, PARTITION, Follower::new, status -> {}, 1), 0);
+    standby =
+        new Standby(
+            new Standby.Setup(
+                1,
+                PARTITION,
+                Follower::new,
+                status -> {},
+                1,
+                () -> null,
+                MemoryBudget.unlimited(),
+                new CheckpointScheduler.Setup(new Store(), 100)),
+            0);
   }
 
   private void take(List<CoordinatorRuntimeEffect> effects) {
@@ -111,6 +151,8 @@ class StandbyTest {
       fetch = effect instanceof CoordinatorRuntimeEffect.Send send ? send : fetch;
       if (effect instanceof CoordinatorRuntimeEffect.Report report && report.warning()) {
         warnings.add(report.message());
+      } else if (effect instanceof CoordinatorRuntimeEffect.Offload it) {
+        take(standby.answered(it.requestId(), it.work().get()));
       }
     }
   }
@@ -212,25 +254,77 @@ class StandbyTest {
   }
 
   private void restartFromCheckpoint() {
-    checkpoint = host().checkpoint();
+    take(standby.prepareStop(() -> {}));
     start();
   }
 
+  private void answerChecksOfCheckpoint(FetchResponse.Cleaned cleaned) {
+    elected(0, List.of(1, 2));
+    answer(FetchResponse.of(2, 0, 2, 0));
+    fetched(0, 2, cleaned);
+  }
+
+  private void tickAt(long seconds) {
+    take(standby.at(seconds * 1_000_000_000L, AgreedTime.exactly(0)).timePassed());
+  }
+
   @Test
-  void it_continues_at_a_checkpoint_unless_that_is_ahead_of_the_log() {
+  void it_continues_at_the_checkpoint_of_a_graceful_stop() {
+    restartFromCheckpoint();
+    answerChecksOfCheckpoint(FetchResponse.Cleaned.NONE);
+
+    assertEquals(2, host().applied());
+    assertEquals(2, fetchOffset());
+  }
+
+  @Test
+  void it_writes_a_checkpoint_when_the_log_has_grown_enough() {
+    tickAt(1);
+    assertNull(checkpoint);
+
+    fetched(2, 100, FetchResponse.Cleaned.NONE);
+    tickAt(2);
+    assertEquals(100, checkpoint.origin().offset());
+  }
+
+  @Test
+  void it_deletes_a_checkpoint_that_compaction_has_passed_if_it_cannot_replace_it() {
+    take(standby.prepareStop(() -> {}));
+    isDiskFull = true;
+    fetched(2, 4, new FetchResponse.Cleaned(4, 1, 0, 4));
+    tickAt(1);
+    tickAt(31);
+
+    assertNull(checkpoint);
+  }
+
+  @Test
+  void it_deletes_a_checkpoint_that_is_ahead_of_the_log() {
     restartFromCheckpoint();
     elected(0, List.of(1, 2));
-    assertEquals(2, fetchOffset());
-
     answer(FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 0));
+    tickAt(1);
 
+    assertEquals(0, fetchOffset());
+    assertNull(checkpoint);
+  }
+
+  @Test
+  void it_waits_a_limited_time_for_the_high_watermark_to_reach_its_checkpoint() {
+    restartFromCheckpoint();
+    elected(0, List.of(1, 2));
+    answer(FetchResponse.of(1, 0, 2, 0));
+    tickAt(60);
+    assertEquals(2, fetchOffset());
+    assertFalse(host().isCaughtUp());
+
+    answer(FetchResponse.of(1, 0, 2, 0));
     assertEquals(0, fetchOffset());
   }
 
   @Test
   void it_ignores_a_checkpoint_from_before_an_unclean_election() {
     restartFromCheckpoint();
-
     elected(1, List.of(1, 2));
 
     assertEquals(0, fetchOffset());
@@ -239,16 +333,14 @@ class StandbyTest {
   @Test
   void it_ignores_a_checkpoint_from_before_a_removed_tombstone() {
     restartFromCheckpoint();
-    elected(0, List.of(1, 2));
-
-    fetched(2, 4, new FetchResponse.Cleaned(4, 1, 3, 4));
+    answerChecksOfCheckpoint(new FetchResponse.Cleaned(4, 1, 3, 4));
 
     assertEquals(0, fetchOffset());
   }
 
   @Test
   void it_ignores_a_checkpoint_that_the_state_cannot_decode() {
-    checkpoint = host().checkpoint();
+    restartFromCheckpoint();
     isOwnPartMalformed = true;
 
     assertRestartReportsDamageAndReadsWholeLog();
@@ -256,33 +348,30 @@ class StandbyTest {
 
   @Test
   void it_ignores_a_truncated_checkpoint() {
-    checkpoint = host().checkpoint().limit(20);
+    restartFromCheckpoint();
+    checkpoint.fields().limit(20);
 
     assertRestartReportsDamageAndReadsWholeLog();
   }
 
   @ParameterizedTest(name = "{0}")
   @CsvSource({
-    "negative offset, 1, -1",
-    "negative record length, 53, -1",
-    "huge record length, 53, 2147483647",
-    "wrong count of replies, 82, 2",
-    "huge reply length, 86, 2147483647"
+    "negative record length, 41, -1",
+    "huge record length, 41, 2147483647",
+    "wrong count of replies, 70, 2",
+    "huge reply length, 74, 2147483647"
   })
   void it_ignores_a_checkpoint_with_a_wrong_number(String damage, int position, int value) {
-    var records = new StandbyRuntimeRecords();
     var replies = ReplicatedSession.Replies.of(1, 7, 0, 0, List.of(ByteBuffer.allocate(3)));
-    records.sessions.put(1L, ReplicatedSession.after(null, 1, replies));
-    assertEquals(
-        2, new StandbyRuntimeRecords().restore(records.checkpoint(2)), "without the " + damage);
-    checkpoint = records.checkpoint(2).putInt(position, value);
+    ((LogApplier) host()).runtime.sessions.put(1L, ReplicatedSession.after(null, 1, replies));
+    restartFromCheckpoint();
+    new CheckpointReader(checkpoint).fields.bytes().putInt(position, value);
 
     assertRestartReportsDamageAndReadsWholeLog();
   }
 
   private void assertRestartReportsDamageAndReadsWholeLog() {
-    start();
-    elected(0, List.of(1, 2));
+    answerChecksOfCheckpoint(FetchResponse.Cleaned.NONE);
 
     assertEquals(0, fetchOffset());
     assertTrue(host().isReload());

@@ -22,6 +22,9 @@ import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,6 +49,12 @@ class StateExceptionGuardTest {
     public void apply(Record record, Object attachment) {
       applied.add(text(record.key()));
     }
+
+    @Override
+    public void writeCheckpoint(CheckpointWriter out) {}
+
+    @Override
+    public void readCheckpoint(CheckpointReader in) {}
 
     @Override
     public void lead(ReplicatedStateLog led) {
@@ -105,7 +114,8 @@ class StateExceptionGuardTest {
               status -> {},
               SessionRequest.SESSION_TIMEOUT_NANOS,
               () -> null,
-              memory),
+              memory,
+              CheckpointScheduler.Setup.NONE),
           0);
   private final List<CoordinatorRuntimeEffect> effects = new ArrayList<>();
   private final long session;
@@ -245,12 +255,12 @@ class StateExceptionGuardTest {
   void an_idle_session_keeps_a_large_reply_only_until_it_is_acknowledged() {
     call(Kind.COMMANDS, "x".repeat(20_000));
     call(Kind.COMMANDS);
-    assertThat(host.checkpoint().remaining()).isGreaterThan(20_000);
+    assertThat(((LogApplier) host).runtime.checkpoint().remaining()).isGreaterThan(20_000);
 
     acknowledged = 1;
     call(Kind.COMMANDS);
 
-    assertThat(host.checkpoint().remaining()).isLessThan(1_000);
+    assertThat(((LogApplier) host).runtime.checkpoint().remaining()).isLessThan(1_000);
     assertEquals(List.of("a"), replies(Kind.COMMANDS, "a"));
   }
 }

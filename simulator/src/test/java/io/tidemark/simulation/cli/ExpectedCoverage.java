@@ -69,7 +69,7 @@ final class ExpectedCoverage {
           + " machine-COMMANDS-unknown-SESSION_EXPIRED machine-COMMANDS-unknown-REQUEST_TIMED_OUT";
 
   private static final String JOURNAL =
-      "sweep-finished tombstones-removed copy-begun standby-reloaded checkpoint-read journal-write"
+      "sweep-finished tombstones-removed copy-begun standby-reloaded checkpoint-read checkpoint-compared journal-write"
           + " journal-write-OUT_OF_ORDER_SEQUENCE_NUMBER journal-write-REQUEST_TIMED_OUT"
           + " journal-recover journal-delete journal-save journal-load journal-drop journal-purge"
           + " journal-state-put journal-state-get journal-state-delete";

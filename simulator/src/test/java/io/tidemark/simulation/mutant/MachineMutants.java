@@ -22,6 +22,8 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import io.tidemark.internal.stream.StreamLinkHeader;
@@ -400,6 +402,26 @@ public final class MachineMutants {
 
     long nextRevision(ReplicatedStateLog log) {
       return log.nextRevision();
+    }
+
+    @Override
+    public void writeCheckpoint(CheckpointWriter out) {
+      state.writeCheckpoint(out);
+    }
+
+    @Override
+    public void readCheckpoint(CheckpointReader in) {
+      state.readCheckpoint(in);
+    }
+
+    @Override
+    public String checkpointSchema() {
+      return state.checkpointSchema();
+    }
+
+    @Override
+    public long checkpointBytes() {
+      return state.checkpointBytes();
     }
 
     void applyUncommitted() {

@@ -325,6 +325,15 @@ public enum Mutant implements Supplier<MutationPoints> {
   /** A replica uses a checkpoint that is older than a removed tombstone. */
   OLD_CHECKPOINT_BELIEVED(
       MachineMutants.ReadWithinCleanedLog::new, SimulationProfile.SCRIPTED_JOURNAL),
+  /** A replica uses the checkpoint of another log. */
+  CHECKPOINT_OF_OTHER_LOG(CheckpointMutants::ignoresLog, SimulationProfile.SCRIPTED_MACHINES),
+  /** A replica uses a checkpoint that other code has written. */
+  CHECKPOINT_OF_OTHER_CODE(CheckpointMutants::ignoresSchema, SimulationProfile.SCRIPTED_MACHINES),
+  /** A replica uses a checkpoint whose records were truncated and replaced. */
+  CHECKPOINT_OF_OTHER_HISTORY(CheckpointMutants::ignoresEpoch, SimulationProfile.SCRIPTED_MACHINES),
+  /** A replica does not notice that compaction has passed its checkpoint. */
+  CHECKPOINT_OUTLIVES_COMPACTION(
+      MachineMutants.ReadWithinCleanedLog::new, SimulationProfile.SCRIPTED_MACHINES),
   /** The newest part of a snapshot counts as its last. */
   HALF_SNAPSHOT_LOADED(JournalMutants.HalfSnapshotLoaded::new, SimulationProfile.JOURNAL),
   /** The cleaner ignores holds. */

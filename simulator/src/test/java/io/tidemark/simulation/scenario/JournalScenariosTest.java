@@ -500,7 +500,7 @@ class JournalScenariosTest {
   private byte[] awaitCheckpoint(SimulatedNode node) {
     writeUpTo(40);
     pass(1_000);
-    return Objects.requireNonNull(sim.journal.checkpoints.get(node.log(partition)));
+    return Objects.requireNonNull(node.log(partition).checkpoint);
   }
 
   @Test
@@ -529,7 +529,7 @@ class JournalScenariosTest {
               .isGreaterThan(0);
 
           node.crash();
-          sim.journal.checkpoints.put(node.log(partition), old);
+          node.log(partition).checkpoint = old;
           node.start();
         });
   }

@@ -24,11 +24,13 @@ import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.stream.StateCheckpoint;
 import io.tidemark.machine.internal.core.MachinesStatus;
 import io.tidemark.machine.internal.core.model.MachineSettings;
 import io.tidemark.simulation.CheckedMachineClient;
 import io.tidemark.simulation.CheckedMachineClient.Call;
 import io.tidemark.simulation.MachineChecker;
+import io.tidemark.simulation.SimulatedCheckpoints;
 import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.SimulatedStandby;
 import io.tidemark.simulation.SimulatedWallClocks;
@@ -42,6 +44,7 @@ import io.tidemark.simulation.plan.SimulationProfile;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -147,7 +150,10 @@ class MachineScenariosTest {
   /** Each node loads its machines again from a cleaned log, and each one loses the leadership. */
   private void cleanAndRestartAll() {
     sim.nodes().forEach(this::clean);
-    sim.nodes().forEach(this::restart);
+    for (SimulatedNode node : sim.nodes()) {
+      node.log(partition).checkpoint = null;
+      restart(node);
+    }
   }
 
   private void assertCaught(Mutant mutant, Consumer<Mutant> scenario) {
@@ -868,5 +874,130 @@ class MachineScenariosTest {
     pass(1_000);
     await(caller.read(Kind.READ, ID));
     assertEquals(before + 2, leader().log(partition).batches().size());
+  }
+
+  private void startWithoutPeriodicCheckpoints(Mutant mutant) {
+    start(mutant, machines -> machines.checkpointBytes = Long.MAX_VALUE);
+  }
+
+  private StateCheckpoint checkpointOn(SimulatedNode node) {
+    node.broker().standby(partition).prepareStop();
+    pass(300);
+    return node.broker().standby(partition).checkpoints.read().orElseThrow();
+  }
+
+  @Test
+  void m26_compaction_renews_the_checkpoints_of_leaders_and_followers() {
+    assertCaught(
+        Mutant.CHECKPOINT_OUTLIVES_COMPACTION,
+        mutant -> {
+          startWithoutPeriodicCheckpoints(mutant);
+          sim.nodes().forEach(this::checkpointOn);
+          await(caller.command(ID, "clear", ""));
+          for (int i = 0; i < 3; i++) {
+            sim.nodes().forEach(this::clean);
+            pass(4_000);
+          }
+
+          for (SimulatedNode node : sim.nodes()) {
+            long offset =
+                node.broker().standby(partition).checkpoints.read().orElseThrow().origin().offset();
+            if (offset < node.log(partition).state().cleaning().highWatermark()) {
+              throw new InvariantViolation("43", node + " keeps a checkpoint with erased data");
+            }
+          }
+          for (SimulatedNode node : sim.nodes()) {
+            restart(node);
+            assertEquals(false, node.broker().standby(partition).hasReadWholeLog);
+          }
+        });
+  }
+
+  /** The planted checkpoint has other content than the log, which only its origin reveals. */
+  private void restartWithForeignCheckpoint(
+      Mutant mutant, UnaryOperator<StateCheckpoint.Origin> change) {
+    startWithoutPeriodicCheckpoints(mutant);
+    SimulatedNode node = follower();
+    StateCheckpoint content = checkpointOn(node);
+    addMany(caller, 2);
+    pass(500);
+    StateCheckpoint.Origin origin = change.apply(checkpointOn(node).origin());
+    node.broker()
+        .standby(partition)
+        .checkpoints
+        .write(SimulatedCheckpoints.withOrigin(content, origin));
+    restart(node);
+  }
+
+  @Test
+  void m26_a_checkpoint_of_another_log_is_not_used() {
+    assertCaught(
+        Mutant.CHECKPOINT_OF_OTHER_LOG,
+        mutant ->
+            restartWithForeignCheckpoint(
+                mutant,
+                it ->
+                    new StateCheckpoint.Origin(
+                        "other", it.schema(), it.offset(), it.leaderEpoch())));
+  }
+
+  @Test
+  void m26_a_checkpoint_of_replaced_records_is_not_used() {
+    assertCaught(
+        Mutant.CHECKPOINT_OF_OTHER_HISTORY,
+        mutant ->
+            restartWithForeignCheckpoint(
+                mutant,
+                it ->
+                    new StateCheckpoint.Origin(
+                        it.log(), it.schema(), it.offset(), it.leaderEpoch() + 1)));
+  }
+
+  private void startWithVersion2(Mutant mutant) {
+    start(mutant, machines -> List.of(1, 2, 3).forEach(it -> machines.versions.put(it, 2)));
+  }
+
+  private void restartAndRequireUnreadable(SimulatedNode node) {
+    restart(node);
+    if (statusOn(node).unavailable() != 1) {
+      throw new InvariantViolation("43", node + " has not noticed what it cannot read");
+    }
+  }
+
+  @Test
+  void m26_a_checkpoint_does_not_hide_unreadable_state_machines_after_a_rollback() {
+    assertCaught(
+        Mutant.CHECKPOINT_OF_OTHER_CODE,
+        mutant -> {
+          startWithVersion2(mutant);
+          SimulatedNode node = follower();
+          await(caller.command(ID, "new", ""));
+          pass(500);
+          checkpointOn(node);
+          sim.machines.versions.put(node.id, 1);
+          restartAndRequireUnreadable(node);
+          sim.machines.versions.put(node.id, 2);
+          restart(node);
+        });
+  }
+
+  @Test
+  void m26_older_code_notices_unreadable_events_after_its_checkpoint_and_remembers_them() {
+    startWithVersion2(Mutant.NONE);
+    SimulatedNode node = follower();
+    sim.machines.versions.put(node.id, 1);
+    sim.machines.checkpointBytes = Long.MAX_VALUE;
+    restart(node);
+    checkpointOn(node);
+    await(caller.command(ID, "new", ""));
+    pass(500);
+
+    restartAndRequireUnreadable(node);
+    checkpointOn(node);
+    restartAndRequireUnreadable(node);
+
+    assertEquals(false, node.broker().standby(partition).hasReadWholeLog);
+    sim.machines.versions.put(node.id, 2);
+    restart(node);
   }
 }

@@ -19,8 +19,6 @@ import io.tidemark.cluster.internal.journal.store.CommandDeadlines;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.broker.access.BrokerApi;
-import io.tidemark.internal.journal.IndexCheckpointFile;
-import io.tidemark.internal.journal.LocalStorage;
 import io.tidemark.internal.memory.MemoryAdmissionQueue;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
@@ -31,12 +29,9 @@ import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.replica.actor.PartitionReplica;
 import io.tidemark.internal.stream.StreamHead;
-import io.tidemark.internal.stream.StreamIndexCheckpoint;
 import io.tidemark.internal.stream.StreamWalk;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
-import io.tidemark.internal.supervision.BackgroundFailures;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -45,7 +40,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -61,7 +55,6 @@ import java.util.stream.IntStream;
 public final class NodeJournal implements JournalPartitions {
 
   private static final int MAX_BYTES = 512 << 10;
-  private static final long CHECKPOINT_BYTES = 16 << 20;
 
   /**
    * The memory that is reserved for a read: more than a typical page, but less than the largest.
@@ -82,8 +75,6 @@ public final class NodeJournal implements JournalPartitions {
 
   private final ActorSystem<?> system;
   private final int self;
-  private final LocalStorage storage;
-  private final BackgroundFailures failures;
   private final BrokerApi broker;
   private final StandbyHost standbys;
   private final ActorRef<Object> reader;
@@ -120,8 +111,6 @@ public final class NodeJournal implements JournalPartitions {
             .toList();
     this.self = settings.brokerId();
     this.ownMaxBytes = Math.min(MAX_BYTES, settings.maxMessageBytes() / 2);
-    this.failures = BackgroundFailures.get(system);
-    this.storage = LocalStorage.get(system);
     this.broker = broker;
     this.standbys = standbys;
     this.reader =
@@ -148,12 +137,7 @@ public final class NodeJournal implements JournalPartitions {
     return journal;
   }
 
-  /** Reads the checkpoints first, so that no replica waits for the disk. */
   void host() {
-    Map<PartitionId, StreamIndexCheckpoint> checkpoints = new ConcurrentHashMap<>();
-    for (PartitionId id : partitions()) {
-      fileOf(id).read().ifPresent(it -> checkpoints.put(id, it));
-    }
     standbys.host(
         new TopicDeclaration(
             journal.topic(),
@@ -161,14 +145,7 @@ public final class NodeJournal implements JournalPartitions {
             CONFIGS,
             DeclaredRetention.NONE),
         "tidemark.dispatcher",
-        host ->
-            new JournalState(
-                host,
-                new JournalState.Setup(
-                    UUID.randomUUID(),
-                    checkpoints.remove(host.partition()),
-                    it -> fileOf(host.partition()).write(it, failures),
-                    CHECKPOINT_BYTES)));
+        host -> new JournalState(host, UUID.randomUUID()));
   }
 
   /** Empty while the topic does not exist. */
@@ -177,10 +154,6 @@ public final class NodeJournal implements JournalPartitions {
     return image.topicsByName().containsKey(journal.topic())
         ? image.partitionsOf(journal.topic())
         : List.of();
-  }
-
-  private IndexCheckpointFile fileOf(PartitionId partition) {
-    return IndexCheckpointFile.of(storage, PartitionReplica.persistenceId(partition, self));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.hosting;
 
+import akka.Done;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
@@ -9,19 +10,24 @@ import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.internal.coordinator.actor.CoordinatorRuntimeActor;
 import io.tidemark.internal.coordinator.actor.StandbyInbox;
 import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.journal.StateCheckpointFile;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.replica.actor.PartitionReplica;
 import io.tidemark.internal.standby.InitialLoadTracker;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.Standby;
 import io.tidemark.internal.standby.StandbySet;
 import io.tidemark.internal.standby.StandbyStatus;
+import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -29,7 +35,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -42,6 +51,13 @@ import java.util.function.Function;
  * node.
  */
 public final class StandbyHost implements NodeObserver {
+
+  private static final long CHECKPOINT_INTERVAL_BYTES = 16 << 20;
+
+  /**
+   * A blocked handler or a slow disk must not hold up a stop, since a checkpoint is only a cache.
+   */
+  private static final long CHECKPOINT_WAIT_SECONDS = 3;
 
   private record Hosted(
       TopicDeclarationSender declarer,
@@ -156,7 +172,13 @@ public final class StandbyHost implements NodeObserver {
             status -> reported(instance, status),
             SessionRequest.SESSION_TIMEOUT_NANOS,
             LocalStorage.get(system)::diskFull,
-            MemoryBudgetExtension.of(system));
+            MemoryBudgetExtension.of(system),
+            new CheckpointScheduler.Setup(
+                new StateCheckpointFile(
+                    LocalStorage.get(system),
+                    PartitionReplica.persistenceId(partition, node.self()),
+                    BackgroundFailures.get(system)),
+                CHECKPOINT_INTERVAL_BYTES));
     CoordinatorRuntimeActor.Setup setup =
         new CoordinatorRuntimeActor.Setup(
             node.self(),
@@ -200,6 +222,20 @@ public final class StandbyHost implements NodeObserver {
   /** The partitions whose standbys could lead at once. */
   public synchronized List<PartitionId> loaded() {
     return standbySet.loaded(System.nanoTime());
+  }
+
+  /** Lets all replicas write their checkpoints in parallel, before the node stops. */
+  public CompletionStage<Done> writeCheckpoints() {
+    List<CompletableFuture<Done>> writes = new ArrayList<>();
+    for (Running instance : running.values()) {
+      CompletableFuture<Done> written = new CompletableFuture<>();
+      instance.actor.tell(
+          new CoordinatorRuntimeActor.PrepareStop(() -> written.complete(Done.done())));
+      writes.add(written);
+    }
+    return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
+        .thenApply(all -> Done.done())
+        .completeOnTimeout(Done.done(), CHECKPOINT_WAIT_SECONDS, TimeUnit.SECONDS);
   }
 
   private void stop(PartitionId partition) {

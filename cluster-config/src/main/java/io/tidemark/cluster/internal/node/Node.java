@@ -237,6 +237,14 @@ public final class Node implements Extension {
                 new ControlledShutdown(system, actor, settings.brokerId())
                     .run(this::isLastOfVoters)
                     .whenComplete((done, failure) -> replicas.stop()));
+    CoordinatedShutdown.get(system)
+        .addTask(
+            CoordinatedShutdown.PhaseBeforeActorSystemTerminate(),
+            "tidemark-checkpoints",
+            () ->
+                failureMonitor.hasFailed() || isTerminated()
+                    ? CompletableFuture.completedFuture(Done.done())
+                    : standbys.writeCheckpoints());
     replicas.whenStartable().thenRun(this::reportReady);
     lifecycleLogger.startWaitsFor(this::awaitedForStart);
   }

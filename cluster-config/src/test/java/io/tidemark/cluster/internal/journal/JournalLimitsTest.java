@@ -16,10 +16,10 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
 import io.tidemark.internal.stream.StreamIndex;
-import io.tidemark.internal.stream.StreamIndexCheckpoint;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -32,9 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class JournalLimitsTest {
   private final MemoryBudget memory = new MemoryBudget(16 << 20);
   private final JournalState state =
-      new JournalState(
-          runtime(ReplicatedStateContext.class),
-          new JournalState.Setup(new UUID(1, 1), null, it -> {}, Long.MAX_VALUE));
+      new JournalState(runtime(ReplicatedStateContext.class), new UUID(1, 1));
   private long end;
 
   JournalLimitsTest() {
@@ -102,34 +100,31 @@ class JournalLimitsTest {
     assertEquals(0.75, memory.usedRatio(CapacityLimit.OUTBOXES));
   }
 
-  /**
-   * The fields are the runtime's part, compaction limits, purges, epochs, tags and the last offset.
-   */
+  /** The fields are compaction limits, purges, epochs, tags and the last offset. */
   @ParameterizedTest
   @CsvSource({
     "-1, length -1",
+    "2000000000, length 2000000000",
     "0 2000000000, length 2000000000",
-    "0 0 2000000000, length 2000000000",
-    "0 0 0 2 5 5 4 4, not increasing",
-    "0 0 0 0 4097, value 4097",
-    "0 0 0 0 1 7 0 1 0 1 0, value 0",
-    "0 0 0 0 1 7 128 32769, value 32769",
-    "0 0 0 0 1 7 128 1 9 8 0, value 8",
-    "0 0 0 0 0, end inside a number",
-    "0 0 0 0 0 0 0, after the last field"
+    "0 0 2 5 5 4 4, not increasing",
+    "0 0 0 4097, value 4097",
+    "0 0 0 1 7 0 1 0 1 0, value 0",
+    "0 0 0 1 7 128 32769, value 32769",
+    "0 0 0 1 7 128 1 9 8 0, value 8",
+    "0 0 0 0, end inside a number",
+    "0 0 0 0 0 0, after the last field"
   })
-  void a_malformed_checkpoint_fails_its_restore_but_not_the_constructor(
-      String fields, String reason) {
-    FieldWriter rest = new FieldWriter();
-    Arrays.stream(fields.split(" ")).mapToLong(Long::parseLong).forEach(rest::number);
-    UUID salt = new UUID(1, 1);
-    var checkpoint = new StreamIndexCheckpoint(new StreamIndex(salt), rest.toArray());
+  void a_malformed_checkpoint_fails_its_restore(String fields, String reason) {
+    CheckpointWriter out = new CheckpointWriter();
+    Arrays.stream(fields.split(" ")).mapToLong(Long::parseLong).forEach(out.fields::number);
+    out.addIndex(new StreamIndex(new UUID(1, 1)));
+    CheckpointReader in = new CheckpointReader(out.finish(null));
 
-    var restarted =
-        new JournalState(
-            runtime(ReplicatedStateContext.class),
-            new JournalState.Setup(salt, checkpoint, it -> {}, 0));
-
-    assertThatThrownBy(restarted::restoreCheckpoint).hasMessageContaining(reason);
+    assertThatThrownBy(
+            () -> {
+              state.readCheckpoint(in);
+              in.requireEnd();
+            })
+        .hasMessageContaining(reason);
   }
 }

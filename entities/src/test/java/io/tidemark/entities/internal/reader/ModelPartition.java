@@ -22,8 +22,9 @@ import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.FieldWriter;
-import io.tidemark.internal.stream.StreamIndexCheckpoint;
 import io.tidemark.internal.stream.StreamLinkHeader;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -36,7 +37,6 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /** A journal of one partition with the real state, a log in memory, and steps in a random order. */
 final class ModelPartition implements ScanPort {
@@ -46,7 +46,7 @@ final class ModelPartition implements ScanPort {
   private final List<ByteBuffer> log = new ArrayList<>();
   private final Map<StreamId, Long> numbers = new HashMap<>();
   JournalState state;
-  private StreamIndexCheckpoint checkpoint;
+
   int epoch;
   long now;
   int requests;
@@ -66,12 +66,9 @@ final class ModelPartition implements ScanPort {
             switch (method.getName()) {
               case "partition" -> id;
               case "applied" -> (long) log.size();
-              case "isReload" -> false;
               case "isCaughtUp" -> true;
               case "maxBytes" -> 1 << 20;
               case "memory" -> MemoryBudget.unlimited().open((MemoryCategory) args[0], "test");
-              case "checkpoint" -> ByteBuffer.allocate(0);
-              case "offload" -> ((Supplier<?>) args[0]).get();
               case "runQuery" -> {
                 ((Consumer<Object>) args[1]).accept(args[0]);
                 yield null;
@@ -85,15 +82,14 @@ final class ModelPartition implements ScanPort {
         (ReplicatedStateContext)
             java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {ReplicatedStateContext.class}, calls);
-    state =
-        new JournalState(
-            host, new JournalState.Setup(id.topicId(), checkpoint, it -> checkpoint = it, 0));
-    state.restoreCheckpoint();
+    state = new JournalState(host, id.topicId());
   }
 
   void restartFromCheckpoint() {
-    state.timePassed();
+    CheckpointWriter out = new CheckpointWriter();
+    state.writeCheckpoint(out);
     load();
+    state.readCheckpoint(new CheckpointReader(out.finish(null)));
   }
 
   private FetchResponse fetch(FetchRequest request) {

@@ -9,6 +9,8 @@ import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.machine.internal.core.idempotency.IdempotencyKeyRecord;
 import io.tidemark.machine.internal.core.lists.ListRecord;
 import io.tidemark.machine.internal.core.messaging.AcceptedMessageIds;
@@ -46,6 +48,8 @@ import java.util.function.Consumer;
  * @param <S> type of the state
  */
 public final class MachineHost<S> implements ReplicatedState {
+
+  private static final int CHECKPOINT_ENTRY_BYTES = 48;
 
   public final MachineHostComponents<S> parts;
   private final MachineLogic<S> logic;
@@ -334,7 +338,7 @@ public final class MachineHost<S> implements ReplicatedState {
 
   @Override
   public boolean isHealthy() {
-    return parts.succession.isFitToLead();
+    return parts.succession.isFitToLead() && (steps != null || !store.hasUnchecked());
   }
 
   @Override
@@ -362,5 +366,45 @@ public final class MachineHost<S> implements ReplicatedState {
             ? new MessagesStatus(parts.outgoing.size(), parts.parkedMessages.size(), 0, Map.of())
             : steps.sender.status(parts.parkedMessages.size()),
         parts.timers.calls.status(parts.stopwatch.read()));
+  }
+
+  @Override
+  public void writeCheckpoint(CheckpointWriter out) {
+    store.writeCheckpoint(out);
+    parts.stopwatch.writeCheckpoint(out);
+    parts.timers.writeCheckpoint(out);
+    parts.parkedMessages.writeCheckpoint(out);
+    parts.outgoing.writeCheckpoint(out);
+    parts.marks.writeCheckpoint(out);
+    parts.keys.writeCheckpoint(out);
+    parts.lists.writeCheckpoint(out);
+    holds.writeCheckpoint(out);
+  }
+
+  @Override
+  public void readCheckpoint(CheckpointReader in) {
+    store.readCheckpoint(in);
+    parts.stopwatch.readCheckpoint(in);
+    parts.timers.readCheckpoint(in);
+    parts.parkedMessages.readCheckpoint(in);
+    parts.outgoing.readCheckpoint(in);
+    parts.marks.readCheckpoint(in);
+    parts.keys.readCheckpoint(in);
+    parts.lists.readCheckpoint(in);
+    holds.readCheckpoint(in);
+  }
+
+  @Override
+  public long checkpointBytes() {
+    long entries =
+        store.size() + parts.timers.size() + parts.parkedMessages.size() + parts.outgoing.size();
+    // A growing buffer can be twice as large as its content.
+    return CHECKPOINT_ENTRY_BYTES * entries + 2 * (parts.keys.bytes() + parts.lists.bytes());
+  }
+
+  /** Other code must replay the log, to find the state machines that it cannot read (M15). */
+  @Override
+  public String checkpointSchema() {
+    return version() + "/" + logic.settings().keyHashBits() + "/" + logic.schemaFingerprint();
   }
 }

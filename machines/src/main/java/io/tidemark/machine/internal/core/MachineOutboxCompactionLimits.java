@@ -9,6 +9,8 @@ import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import io.tidemark.machine.internal.core.model.MachineCall;
@@ -65,12 +67,16 @@ final class MachineOutboxCompactionLimits {
   }
 
   void apply(Record record) {
-    if (record.value() == null) {
-      committed.remove(record.key());
+    set(record.key(), record.value());
+  }
+
+  private void set(ByteBuffer key, ByteBuffer value) {
+    if (value == null) {
+      committed.remove(key);
     } else {
-      FieldReader in = new FieldReader(record.value());
+      FieldReader in = new FieldReader(value);
       committed.put(
-          LengthPrefixedList.copyOf(record.key()),
+          LengthPrefixedList.copyOf(key),
           new OutboxLimit(in.number(), in.number(), in.text(), in.number() != 0));
     }
     memory.report(CapacityLimit.OUTBOXES, (double) committed.size() / MAX_HOLDS);
@@ -147,5 +153,18 @@ final class MachineOutboxCompactionLimits {
     }
     newest.compute(key, (it, old) -> hold);
     log.append(key.duplicate(), hold == null ? null : hold.value(), List.of(), null);
+  }
+
+  void writeCheckpoint(CheckpointWriter out) {
+    out.addEpochs(epochs);
+    out.fields.list(
+        committed.entrySet(), (to, it) -> to.bytes(it.getKey()).bytes(it.getValue().value()));
+  }
+
+  void readCheckpoint(CheckpointReader in) {
+    epochs = in.readEpochs();
+    for (long left = in.fields.number(); left > 0; left--) {
+      set(in.fields.bytes(), in.fields.bytes());
+    }
   }
 }

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.StorageMetrics;
-import io.tidemark.internal.journal.IndexCheckpointFile;
+import io.tidemark.internal.journal.StateCheckpointFile;
 import io.tidemark.internal.journal.files.ManualExecutor;
 import io.tidemark.internal.journal.log.DamagedLogException;
 import io.tidemark.internal.journal.log.LogFixture;
@@ -15,8 +15,8 @@ import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import io.tidemark.internal.journal.segment.SegmentFiles;
 import io.tidemark.internal.journal.segment.SegmentHeader;
 import io.tidemark.internal.journal.segment.WriteBufferPool;
-import io.tidemark.internal.stream.StreamIndex;
-import io.tidemark.internal.stream.StreamIndexCheckpoint;
+import io.tidemark.internal.stream.CheckpointWriter;
+import io.tidemark.internal.stream.StateCheckpoint;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +25,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -355,12 +354,12 @@ class WriteAheadLogTest {
     Files.createDirectories(blocked.resolve("obstacle"));
 
     LogFixture.delete(fixture.log("a"), 0);
-    new IndexCheckpointFile(blocked)
-        .write(new StreamIndexCheckpoint(new StreamIndex(new UUID(1, 1)), new byte[0]), failures);
+    new StateCheckpointFile(() -> blocked, failures)
+        .write(new CheckpointWriter().finish(new StateCheckpoint.Origin("", "", 1, 0)));
 
     assertEquals(
         List.of(
-            "Storing a checkpoint of the journal",
+            "Storing a checkpoint",
             "Storing the index of a segment",
             "The write-ahead file in " + ahead.resolve("writer")),
         failures.current().stream().map(BackgroundFailures.Failure::work).toList());

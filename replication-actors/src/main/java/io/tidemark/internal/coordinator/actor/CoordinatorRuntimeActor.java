@@ -54,6 +54,9 @@ public final class CoordinatorRuntimeActor
   /** Requests wait in a queue of their own; {@code next} returns null after the last one. */
   record Drain(Supplier<Asked> next) implements Command, DeadLetterSuppression {}
 
+  /** See {@link CoordinatorCore#prepareStop}. */
+  public record PrepareStop(Runnable done) implements Command {}
+
   /** Refuses the requests that wait, and stops the actor. */
   public record Stop() implements Command {}
 
@@ -134,6 +137,7 @@ public final class CoordinatorRuntimeActor
         .onMessage(Asked.class, it -> perform(core().asked(it.request(), it.answer())))
         .onMessage(Drain.class, this::onDrain)
         .onMessage(Deadline.class, it -> perform(core().deadlineReached()))
+        .onMessage(PrepareStop.class, it -> perform(core().prepareStop(it.done())))
         .onMessage(Stop.class, this::onStop)
         .onMessage(Failed.class, this::onFailed)
         .onMessage(Tick.class, this::onTick)

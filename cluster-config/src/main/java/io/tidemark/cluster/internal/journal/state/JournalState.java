@@ -25,11 +25,10 @@ import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamIndex;
-import io.tidemark.internal.stream.StreamIndexCheckpoint;
 import io.tidemark.internal.stream.StreamLinkHeader;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -45,8 +44,7 @@ import java.util.function.Consumer;
  *
  * <p>On the leader, it runs each {@link JournalCommand}, and rejects an append that does not
  * continue from the expected sequence number. Two instances of an entity therefore cannot
- * interleave their events. Every replica answers queries, and writes checkpoints so that a restart
- * need not replay the whole log.
+ * interleave their events. Every replica answers queries.
  *
  * <p>Invariant: the index contains only committed records, so a failover never has to roll it back.
  * The leader tracks its uncommitted writes separately, and consults them before the index.
@@ -68,26 +66,12 @@ public final class JournalState implements ReplicatedState {
   private static final int REPLY_BYTES = 32;
 
   /**
-   * @param salt secret, for a new index
-   * @param checkpoint the last one that was written; null for none
-   * @param writer stores a checkpoint, and may block
-   * @param checkpointBytes least size of the records between two checkpoints
-   */
-  public record Setup(
-      UUID salt,
-      StreamIndexCheckpoint checkpoint,
-      Consumer<StreamIndexCheckpoint> writer,
-      long checkpointBytes) {}
-
-  /**
    * A record that the leader has appended but not yet committed. The offset ensures that committing
    * an earlier record of the same key does not remove this entry.
    */
   private record Pending(String key, long offset, StreamHead head) {}
 
   private final ReplicatedStateContext host;
-  private final Consumer<StreamIndexCheckpoint> writer;
-  private final long checkpointBytes;
   private final Map<String, Pending> inFlight = new HashMap<>();
   private final Map<String, Long> compactionLimits = new TreeMap<>();
   private final RecentPurges purges = new RecentPurges();
@@ -95,41 +79,42 @@ public final class JournalState implements ReplicatedState {
   private final StreamIndex index;
   private final ScanExecutor scans;
   private final MemoryAccount indexMemory;
-  private final MemoryAccount copyMemory;
-  private ByteBuffer unreadCheckpoint;
   private ReplicatedStateLog log;
-  private long bytesSinceCheckpoint;
 
   private long refusedWrites;
 
-  public JournalState(ReplicatedStateContext host, Setup setup) {
+  /**
+   * @param salt secret, so that nobody can choose IDs that collide in the index
+   */
+  public JournalState(ReplicatedStateContext host, UUID salt) {
     this.host = host;
-    this.writer = setup.writer();
-    this.checkpointBytes = setup.checkpointBytes();
-    StreamIndexCheckpoint checkpoint = host.isReload() ? null : setup.checkpoint();
-    this.index = checkpoint == null ? new StreamIndex(setup.salt()) : checkpoint.index();
+    this.index = new StreamIndex(salt);
     this.indexMemory = host.memory(MemoryCategory.INDEXES);
-    this.copyMemory = host.memory(MemoryCategory.COMPACTION);
     indexMemory.set(index.bytes());
     this.scans = new ScanExecutor(host, index, purges);
-    this.unreadCheckpoint = checkpoint == null ? null : ByteBuffer.wrap(checkpoint.rest());
   }
 
   @Override
-  public ByteBuffer restoreCheckpoint() {
-    if (unreadCheckpoint == null) {
-      return null;
-    }
-    FieldReader in = new FieldReader(unreadCheckpoint);
-    unreadCheckpoint = null;
-    ByteBuffer runtimePart = in.bytes();
-    in.list(it -> compactionLimits.put(it.text(), it.number()));
-    purges.read(in);
+  public long checkpointBytes() {
+    return index.bytes();
+  }
+
+  @Override
+  public void writeCheckpoint(CheckpointWriter out) {
+    out.addIndex(index);
+    out.fields.list(
+        compactionLimits.entrySet(), (to, it) -> to.text(it.getKey()).number(it.getValue()));
+    purges.write(out.fields);
+    scans.write(out);
+  }
+
+  @Override
+  public void readCheckpoint(CheckpointReader in) {
+    in.readIndex(index);
+    indexMemory.set(index.bytes());
+    in.fields.list(it -> compactionLimits.put(it.text(), it.number()));
+    purges.read(in.fields);
     scans.read(in);
-    if (in.rest().hasRemaining()) {
-      throw new IllegalArgumentException("there are bytes after the last field");
-    }
-    return runtimePart;
   }
 
   @Override
@@ -152,8 +137,6 @@ public final class JournalState implements ReplicatedState {
     if (attachment instanceof Pending pending) {
       inFlight.remove(pending.key(), pending);
     }
-    bytesSinceCheckpoint +=
-        record.key().remaining() + (link == null ? 0 : record.value().remaining());
   }
 
   @Override
@@ -433,35 +416,11 @@ public final class JournalState implements ReplicatedState {
     return oldRevisions.releaseBelow(compactionLimit(host.applied()));
   }
 
-  /**
-   * Writes a checkpoint when one is due. It waits until the log has grown by at least the size of
-   * the index, which bounds the write amplification.
-   */
   @Override
   public void timePassed() {
     scans.timePassed();
     indexMemory.report(
         CapacityLimit.OUTBOXES, (double) compactionLimits.size() / MAX_COMPACTION_LIMITS);
-    if (copyMemory.bytes() > 0
-        || bytesSinceCheckpoint < Math.max(checkpointBytes, index.bytes())
-        || !host.isCaughtUp()
-        || !copyMemory.admits(index.bytes())) {
-      return;
-    }
-    FieldWriter rest = new FieldWriter().bytes(host.checkpoint());
-    rest.list(
-        compactionLimits.entrySet(), (out, it) -> out.text(it.getKey()).number(it.getValue()));
-    purges.write(rest);
-    scans.write(rest);
-    StreamIndexCheckpoint checkpoint = new StreamIndexCheckpoint(index.copy(), rest.toArray());
-    bytesSinceCheckpoint = 0;
-    copyMemory.set(index.bytes());
-    host.offload(
-        () -> {
-          writer.accept(checkpoint);
-          return 0L;
-        },
-        copyMemory::set);
   }
 
   @Override

@@ -17,8 +17,8 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.RecordReader;
 import io.tidemark.internal.standby.ReplicatedStateContext;
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamIndex;
 import java.nio.ByteBuffer;
@@ -244,15 +244,15 @@ final class ScanExecutor {
     }
   }
 
-  void write(FieldWriter out) {
-    out.list(epochs.entries(), (to, it) -> to.number(it.epoch()).number(it.startOffset()));
-    index.write(out);
-    out.number(lastEntry);
+  void write(CheckpointWriter out) {
+    out.addEpochs(epochs);
+    index.write(out.fields);
+    out.fields.number(lastEntry);
   }
 
-  void read(FieldReader in) {
-    epochs = LeaderEpochs.of(in.list(it -> new LeaderEpochs.Entry((int) it.number(), it.number())));
-    index.read(in);
-    lastEntry = in.number();
+  void read(CheckpointReader in) {
+    epochs = in.readEpochs();
+    index.read(in.fields);
+    lastEntry = in.fields.number();
   }
 }

@@ -1,8 +1,11 @@
 package io.tidemark.machine.internal.core.idempotency;
 
 import io.tidemark.internal.log.compaction.KeyHash;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.machine.internal.core.model.MachineSettings;
 import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -39,7 +42,8 @@ final class IdempotencyKeyIndex {
     }
   }
 
-  private final KeyHash hash;
+  private UUID salt;
+  private KeyHash hash;
   private final long mask;
 
   /** Null without keys, as in most types. An empty bucket is null, too. */
@@ -53,6 +57,7 @@ final class IdempotencyKeyIndex {
    * @param hashBits at most {@link #HASH_BITS}
    */
   IdempotencyKeyIndex(UUID salt, int hashBits) {
+    this.salt = salt;
     this.hash = new KeyHash(salt);
     this.mask = (1L << hashBits) - 1;
   }
@@ -75,16 +80,21 @@ final class IdempotencyKeyIndex {
    */
   void add(ByteBuffer key, long offset) {
     long hashed = hashOf(key);
-    buckets = buckets == null ? new Bucket[1 << BUCKET_BITS] : buckets;
-    if (buckets[bucketOf(hashed)] == null) {
-      buckets[bucketOf(hashed)] = new Bucket(offset);
-      bytes += BUCKET_BYTES;
-    }
-    Bucket bucket = buckets[bucketOf(hashed)];
+    Bucket bucket = bucketAt(bucketOf(hashed), offset);
     while (offset - bucket.last > MAX_GAP) {
       append(bucket, 0, MAX_GAP);
     }
     append(bucket, fingerprintOf(hashed), offset - bucket.last);
+  }
+
+  /** Creates the bucket if necessary, with the given start offset. */
+  private Bucket bucketAt(int number, long start) {
+    buckets = buckets == null ? new Bucket[1 << BUCKET_BITS] : buckets;
+    if (buckets[number] == null) {
+      buckets[number] = new Bucket(start);
+      bytes += BUCKET_BYTES;
+    }
+    return buckets[number];
   }
 
   private void append(Bucket bucket, long fingerprint, long gap) {
@@ -150,5 +160,32 @@ final class IdempotencyKeyIndex {
   /** The heap that it takes. */
   long bytes() {
     return buckets == null ? 0 : bytes + (long) Integer.BYTES * buckets.length;
+  }
+
+  void writeCheckpoint(CheckpointWriter out) {
+    out.fields.text(salt.toString()).number(removedBelow);
+    for (int i = 0; buckets != null && i < buckets.length; i++) {
+      Bucket bucket = buckets[i];
+      if (bucket != null) {
+        ByteBuffer entries = ByteBuffer.allocate(bucket.size * Long.BYTES);
+        entries.asLongBuffer().put(bucket.entries, 0, bucket.size);
+        out.bulk.number(i).number(bucket.start).number(bucket.last).bytes(entries);
+      }
+    }
+    out.bulk.number(-1);
+  }
+
+  void readCheckpoint(CheckpointReader in) {
+    salt = UUID.fromString(in.fields.text());
+    hash = new KeyHash(salt);
+    removedBelow = in.fields.number();
+    for (long i = in.bulk.number(); i >= 0; i = in.bulk.number()) {
+      Bucket bucket = bucketAt((int) i, in.bulk.number());
+      bucket.last = in.bulk.number();
+      LongBuffer entries = in.bulk.bytes().asLongBuffer();
+      bucket.size = entries.remaining();
+      resize(bucket, 0, bucket.size);
+      entries.get(bucket.entries);
+    }
   }
 }

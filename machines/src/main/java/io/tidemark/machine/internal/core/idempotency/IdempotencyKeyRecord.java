@@ -65,7 +65,7 @@ public record IdempotencyKeyRecord(
   }
 
   /** The buffers are views of the value. */
-  static IdempotencyKeyRecord read(ByteBuffer value) {
+  public static IdempotencyKeyRecord read(ByteBuffer value) {
     FieldReader in = new FieldReader(value);
     NewerFormatException.check("idempotency key", (int) in.number(), VERSION);
     return new IdempotencyKeyRecord(

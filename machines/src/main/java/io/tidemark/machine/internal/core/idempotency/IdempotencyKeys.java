@@ -7,6 +7,8 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;
@@ -216,5 +218,26 @@ public final class IdempotencyKeys {
   public void stepDown() {
     uncommitted.clear();
     isRemoving = false;
+  }
+
+  public long bytes() {
+    return index.bytes();
+  }
+
+  public void writeCheckpoint(CheckpointWriter out) {
+    out.fields.list(
+        periods, (to, it) -> to.number(it.firstMs).number(it.latestMs).number(it.endOffset));
+    index.writeCheckpoint(out);
+  }
+
+  public void readCheckpoint(CheckpointReader in) {
+    for (long left = in.fields.number(); left > 0; left--) {
+      Period period = new Period(in.fields.number());
+      period.latestMs = in.fields.number();
+      period.endOffset = in.fields.number();
+      periods.add(period);
+    }
+    index.readCheckpoint(in);
+    memory.set(index.bytes());
   }
 }

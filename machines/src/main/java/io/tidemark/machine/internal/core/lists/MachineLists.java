@@ -6,6 +6,8 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;
@@ -145,5 +147,27 @@ public final class MachineLists<S> {
     return isFilled(list)
         ? stored.get(list).ids.page("", "", Integer.MAX_VALUE, Integer.MAX_VALUE).ids()
         : null;
+  }
+
+  public long bytes() {
+    return memory.bytes();
+  }
+
+  /** Saves what the log says, which does not depend on the lists that the code declares. */
+  public void writeCheckpoint(CheckpointWriter out) {
+    out.fields.number(stored.size());
+    stored.forEach(
+        (name, list) -> {
+          out.fields.text(name).number(list.version);
+          list.ids.writeCheckpoint(out);
+        });
+  }
+
+  public void readCheckpoint(CheckpointReader in) {
+    for (long left = in.fields.number(); left > 0; left--) {
+      Stored list = stored.computeIfAbsent(in.fields.text(), it -> new Stored());
+      list.version = (int) in.fields.number();
+      list.ids.readCheckpoint(in);
+    }
   }
 }

@@ -1,6 +1,10 @@
 package io.tidemark.machine.internal.core.lists;
 
 import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -109,11 +113,15 @@ final class SortedIdSet {
   }
 
   private static long bytesOf(String first, String block) {
+    return BLOCK_BYTES + (isNarrow(block) ? 1L : 2L) * (first.length() + block.length());
+  }
+
+  private static boolean isNarrow(String block) {
     int bits = 0;
     for (int i = 0; i < block.length(); i++) {
       bits |= block.charAt(i);
     }
-    return BLOCK_BYTES + (bits > MAX_NARROW ? 2L : 1L) * (first.length() + block.length());
+    return bits <= MAX_NARROW;
   }
 
   private static List<String> idsOf(String block) {
@@ -138,5 +146,35 @@ final class SortedIdSet {
       at = end + 1;
     }
     return false;
+  }
+
+  void writeCheckpoint(CheckpointWriter out) {
+    // UTF-8 would corrupt a block in which a shared prefix ends inside a surrogate pair.
+    out.bulk.list(
+        blocks.values(),
+        (to, block) -> {
+          boolean isNarrow = isNarrow(block);
+          ByteBuffer bytes =
+              ByteBuffer.wrap(
+                  isNarrow
+                      ? block.getBytes(StandardCharsets.ISO_8859_1)
+                      : new byte[2 * block.length()]);
+          if (!isNarrow) {
+            bytes.asCharBuffer().put(block);
+          }
+          to.number(isNarrow ? 1 : 2).bytes(bytes);
+        });
+  }
+
+  void readCheckpoint(CheckpointReader in) {
+    in.readBulkList(
+        memory,
+        it -> {
+          CharSequence block =
+              it.number() == 1
+                  ? StandardCharsets.ISO_8859_1.decode(it.bytes())
+                  : it.bytes().asCharBuffer();
+          put(idsOf(block.toString()));
+        });
   }
 }

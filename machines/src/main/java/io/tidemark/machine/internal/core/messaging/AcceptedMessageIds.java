@@ -4,6 +4,8 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import io.tidemark.machine.internal.core.model.MachineRecords;
@@ -64,5 +66,24 @@ public final class AcceptedMessageIds {
       log.append(keyOf(from), null, List.of(), null);
       log.endGroup();
     }
+  }
+
+  public void writeCheckpoint(CheckpointWriter out) {
+    out.fields.number(marks.size());
+    marks.forEach(
+        (from, last) ->
+            out.fields
+                .text(from.topicId().toString())
+                .number(from.partition())
+                .number(last.epoch())
+                .number(last.offset()));
+  }
+
+  public void readCheckpoint(CheckpointReader in) {
+    in.fields.list(
+        it ->
+            marks.put(
+                new PartitionId(UUID.fromString(it.text()), (int) it.number()),
+                new LastAcceptedId((int) it.number(), it.number())));
   }
 }

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import io.tidemark.internal.stream.StreamHead;
@@ -210,5 +212,16 @@ public final class ParkedMessages {
   /** The committed ones. */
   public long size() {
     return size;
+  }
+
+  public void writeCheckpoint(CheckpointWriter out) {
+    out.addIndex(queues);
+    out.fields.number(size);
+  }
+
+  public void readCheckpoint(CheckpointReader in) {
+    in.readIndex(queues);
+    size = in.fields.number();
+    memory.set(queues.bytes());
   }
 }

@@ -6,6 +6,8 @@ import io.tidemark.internal.log.compaction.KeepFromHeader;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import io.tidemark.internal.stream.StreamLinkHeader;
@@ -205,5 +207,44 @@ public final class PendingMessages {
 
   public long size() {
     return size;
+  }
+
+  public void writeCheckpoint(CheckpointWriter out) {
+    out.fields.number(targets.size());
+    for (Target target : targets()) {
+      out.fields.text(target.type);
+      List<Entry> entries =
+          target.queues.stream()
+              .flatMap(Queue::stream)
+              .sorted(Comparator.comparingLong(Entry::offset))
+              .toList();
+      out.bulk.list(
+          entries,
+          (to, it) ->
+              to.number(it.offset())
+                  .number(it.from())
+                  .number(it.to())
+                  .number(it.bytes())
+                  .number(it.sentMs()));
+    }
+  }
+
+  public void readCheckpoint(CheckpointReader in) {
+    for (long left = in.fields.number(); left > 0; left--) {
+      Target target = targetOf(keyOf(in.fields.text()));
+      in.readBulkList(
+          memory,
+          it -> {
+            target.add(
+                new Entry(
+                    it.number(),
+                    (int) it.number(),
+                    (int) it.number(),
+                    (int) it.number(),
+                    it.number()));
+            size++;
+            memory.add(ENTRY_BYTES);
+          });
+    }
   }
 }

@@ -69,6 +69,11 @@ public interface MachineLogic<S> {
 
   S empty();
 
+  /** Returns a value that changes with the classes of the events and of the state. */
+  default String schemaFingerprint() {
+    return "";
+  }
+
   /** Returns the converters for classes whose fields must not be examined. */
   default ValueConverters converters() {
     return ValueConverters.NONE;

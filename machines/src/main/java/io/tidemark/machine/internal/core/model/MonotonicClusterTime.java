@@ -3,6 +3,8 @@ package io.tidemark.machine.internal.core.model;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import java.nio.ByteBuffer;
@@ -74,5 +76,17 @@ public final class MonotonicClusterTime {
       log.append(KEY, new FieldWriter().number(now).toBuffer(), List.of(), null);
       log.endGroup();
     }
+  }
+
+  /**
+   * Saves the reading in the replica's checkpoint file. The time until the restart does not count.
+   */
+  public void writeCheckpoint(CheckpointWriter out) {
+    out.fields.number(read()).number(checkpointMs);
+  }
+
+  public void readCheckpoint(CheckpointReader in) {
+    applied(in.fields.number());
+    checkpointMs = in.fields.number();
   }
 }

@@ -3,6 +3,8 @@ package io.tidemark.machine.internal.core.state;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import io.tidemark.machine.internal.core.model.MachineFailure;
@@ -46,6 +48,8 @@ public final class EmptyStateHistory<S> {
   /** Null until a machine is deleted. */
   private Stored ofDeleted;
 
+  private long ofDeletedOffset = -1;
+
   /** While it leads: the offset of its empty state; −1 if that does not fit into the log. */
   private long own;
 
@@ -59,10 +63,15 @@ public final class EmptyStateHistory<S> {
   public void apply(Record record) {
     FieldReader in = new FieldReader(record.value());
     if (record.key().equals(DELETED)) {
-      ofDeleted = byOffset.get(in.number());
+      setDeleted(in.number());
     } else {
       byOffset.put(record.offset(), examine(Payload.read(in).copy()));
     }
+  }
+
+  private void setDeleted(long offset) {
+    ofDeletedOffset = offset;
+    ofDeleted = byOffset.get(offset);
   }
 
   private Stored examine(Payload payload) {
@@ -188,5 +197,18 @@ public final class EmptyStateHistory<S> {
       hasNotedDeletion = true;
       appendDeleted(log, own);
     }
+  }
+
+  void writeCheckpoint(CheckpointWriter out) {
+    out.fields.list(
+        byOffset.entrySet(),
+        (to, it) -> to.number(it.getKey()).bytes(it.getValue().payload().end(new FieldWriter())));
+    out.fields.number(ofDeletedOffset);
+  }
+
+  void readCheckpoint(CheckpointReader in) {
+    in.fields.list(
+        it -> byOffset.put(it.number(), examine(Payload.read(new FieldReader(it.bytes())).copy())));
+    setDeleted(in.fields.number());
   }
 }

@@ -3,6 +3,7 @@ package io.tidemark.machine.internal.core.state;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.machine.internal.core.model.MachineState;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,5 +68,10 @@ final class MachineCache<S> {
 
   int size() {
     return machines.size();
+  }
+
+  /** Returns the immutable committed states, without counting as a use. */
+  List<MachineState<S>> states() {
+    return machines.values().stream().map(MachineInstance::tip).toList();
   }
 }

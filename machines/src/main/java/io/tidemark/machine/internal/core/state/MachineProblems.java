@@ -107,4 +107,8 @@ public final class MachineProblems {
     notes.forEach(all::putIfAbsent);
     return Collections.unmodifiableMap(all);
   }
+
+  Set<String> idsWithFaults() {
+    return Collections.unmodifiableSet(faults.keySet());
+  }
 }

@@ -5,6 +5,8 @@ import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamIndex;
 import io.tidemark.machine.internal.core.model.MachineFailure;
@@ -46,6 +48,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   private final ReplicatedStateContext host;
   private final MachineProblems problems;
   private final MachineLoader loads;
+  private final UncheckedMachines unchecked;
   private final StateMutationDetector<S> dryRuns;
 
   private final MachineCache<S> heap;
@@ -80,6 +83,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     this.index = new StreamIndex(salt);
     this.indexMemory = host.memory(MemoryCategory.INDEXES);
     this.loads = new MachineLoader(host, this::headOf, this);
+    this.unchecked = new UncheckedMachines(loads, id -> headOf(id).offset() >= 0);
   }
 
   private StreamHead headOf(String id) {
@@ -237,6 +241,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
         // The cleaner leaves gaps before a snapshot.
         problems.setFault(id, null);
       }
+      unchecked.add(id);
       if (!loads.applied(id, record) && host.isCaughtUp() && loads.hasRoom()) {
         // The machine is active again, and this replica may soon lead.
         loads.start(id, null);
@@ -330,10 +335,13 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   }
 
   private void evict(String id) {
-    MachineState<S> tip = heap.remove(id).tip();
-    index.put(MachineRecords.key(id), new StreamHead(tip.storedBytes(), tip.offset()));
+    addTo(index, heap.remove(id).tip());
     indexMemory.set(index.bytes());
     problems.evicted(id);
+  }
+
+  private static void addTo(StreamIndex index, MachineState<?> tip) {
+    index.put(MachineRecords.key(tip.id()), new StreamHead(tip.storedBytes(), tip.offset()));
   }
 
   private void delete(String id) {
@@ -397,6 +405,9 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     trim();
     indexMemory.set(index.bytes());
     loads.timePassed();
+    if (host.isCaughtUp()) {
+      unchecked.loadMore();
+    }
     for (String id : List.copyOf(unreadable.keySet())) {
       if (unreadable.get(id) <= host.now()) {
         unreadable.remove(id);
@@ -421,5 +432,28 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
 
   public long divergences() {
     return divergences;
+  }
+
+  /** Returns whether the replica has yet to learn if it can read what followed its checkpoint. */
+  public boolean hasUnchecked() {
+    return !unchecked.isEmpty();
+  }
+
+  /** Saves all state machines as passivated, so that a checkpoint contains none of their states. */
+  public void writeCheckpoint(CheckpointWriter out) {
+    StreamIndex all = out.addIndex(index);
+    List<MachineState<S>> cached = heap.states();
+    out.defer(() -> cached.forEach(it -> addTo(all, it)));
+    out.fields.number(lastDeletion);
+    empty.writeCheckpoint(out);
+    unchecked.writeCheckpoint(out, problems.idsWithFaults());
+  }
+
+  public void readCheckpoint(CheckpointReader in) {
+    in.readIndex(index);
+    indexMemory.set(index.bytes());
+    lastDeletion = in.fields.number();
+    empty.readCheckpoint(in);
+    unchecked.readCheckpoint(in);
   }
 }

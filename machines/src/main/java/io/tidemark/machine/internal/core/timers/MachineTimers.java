@@ -3,6 +3,8 @@ package io.tidemark.machine.internal.core.timers;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamIndex;
 import io.tidemark.machine.internal.core.model.ExternalCallRecords;
@@ -234,5 +236,21 @@ public final class MachineTimers {
 
   public int parked() {
     return parked;
+  }
+
+  public void writeCheckpoint(CheckpointWriter out) {
+    out.addIndex(index);
+    out.fields.number(parked).number(callsAndResults);
+    calls.writeCheckpoint(out);
+  }
+
+  public void readCheckpoint(CheckpointReader in) {
+    in.readIndex(index);
+    parked = (int) in.fields.number();
+    callsAndResults = (int) in.fields.number();
+    calls.readCheckpoint(in, memory);
+    // A leader may have written the checkpoint, and its attempts have ended with it.
+    reset();
+    hold(0);
   }
 }

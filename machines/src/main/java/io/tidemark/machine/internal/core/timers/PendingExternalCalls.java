@@ -1,5 +1,8 @@
 package io.tidemark.machine.internal.core.timers;
 
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.machine.internal.core.call.ExternalCallProgress;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import java.util.Comparator;
@@ -106,5 +109,42 @@ public final class PendingExternalCalls {
             cohorts.isEmpty() ? nowMs : cohorts.firstEntry().getValue().startedMs,
             originsByAge.isEmpty() ? nowMs : originsByAge.first().createdMs());
     return new ExternalCallsStatus(size, Math.max(0, nowMs - oldestMs));
+  }
+
+  void writeCheckpoint(CheckpointWriter out) {
+    out.fields
+        .number(size)
+        .list(classes.entrySet(), (to, it) -> to.text(it.getKey()).number(it.getValue()));
+    out.bulk.list(
+        cohorts.entrySet(),
+        (to, it) ->
+            to.number(it.getValue().startedMs).number(it.getValue().calls).number(it.getKey()));
+    out.bulk.list(
+        origins.entrySet(),
+        (to, it) ->
+            to.number(it.getValue().offset())
+                .number(it.getValue().createdMs())
+                .number(it.getKey()));
+  }
+
+  void readCheckpoint(CheckpointReader in, MemoryAccount memory) {
+    size = (int) in.fields.number();
+    in.fields.list(it -> classes.put(it.text(), (int) it.number()));
+    in.readBulkList(
+        memory,
+        it -> {
+          Cohort cohort = new Cohort(it.number());
+          cohort.calls = (int) it.number();
+          cohorts.put(it.number(), cohort);
+          memory.add(COHORT_BYTES);
+        });
+    in.readBulkList(
+        memory,
+        it -> {
+          Origin origin = new Origin(it.number(), it.number());
+          origins.put(it.number(), origin);
+          originsByAge.add(origin);
+          memory.add(ORIGIN_BYTES);
+        });
   }
 }

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
@@ -42,6 +44,14 @@ class SortedIdSetTest {
           new ListPage(rest.stream().limit(20).toList(), rest.size() > 20),
           ids.page(prefix, id, 20, Integer.MAX_VALUE));
     }
+    CheckpointWriter out = new CheckpointWriter();
+    ids.writeCheckpoint(out);
+    SortedIdSet restored =
+        new SortedIdSet(MemoryBudget.unlimited().open(MemoryCategory.INDEXES, "restored"));
+    restored.readCheckpoint(new CheckpointReader(out.finish(null)));
+    assertEquals(
+        List.copyOf(model), restored.page("", "", Integer.MAX_VALUE, Integer.MAX_VALUE).ids());
+
     model.forEach(it -> ids.set(it, false));
 
     assertEquals(0, memory.bytes());

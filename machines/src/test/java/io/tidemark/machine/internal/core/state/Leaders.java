@@ -25,6 +25,7 @@ import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.standby.Standby;
+import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
 import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.internal.CodecContext;
@@ -163,7 +164,8 @@ public final class Leaders implements ExternalCallAttempts.Port {
               status -> {},
               SessionRequest.SESSION_TIMEOUT_NANOS,
               () -> diskFull,
-              memory);
+              memory,
+              CheckpointScheduler.Setup.NONE);
       core = new Standby(setup, 0);
       elect();
     }

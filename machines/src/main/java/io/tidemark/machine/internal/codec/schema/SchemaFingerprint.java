@@ -1,0 +1,95 @@
+package io.tidemark.machine.internal.codec.schema;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.lang.reflect.WildcardType;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Hashes the declarations that decide which stored events and states a release can read: class
+ * names, fields, enum constants and schema changes. A replica uses the hash to notice that its
+ * checkpoint is from other code, even if the application has not raised the type's version.
+ */
+public final class SchemaFingerprint {
+  private final Set<Class<?>> seen = new HashSet<>();
+
+  /** Sorted, because the order of handlers and of reflection differs between JVMs. */
+  private final Set<String> declarations = new TreeSet<>();
+
+  private SchemaFingerprint() {}
+
+  public static UUID of(Collection<Class<?>> events, Class<?> state, SchemaHistory changes) {
+    SchemaFingerprint all = new SchemaFingerprint();
+    for (Class<?> event : events) {
+      all.declarations.add("event " + event.getName());
+      all.add(event);
+    }
+    TypeIntrospection.familyOf(state).forEach(all::add);
+    for (SchemaChangeStep change : changes.all()) {
+      all.declarations.add(
+          change.version()
+              + change.getClass().getSimpleName()
+              + change.type().getName()
+              + all.detailsOf(change));
+    }
+    return UUID.nameUUIDFromBytes(all.declarations.toString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  private String detailsOf(SchemaChangeStep change) {
+    StringBuilder names = new StringBuilder();
+    for (Field field : TypeIntrospection.fieldsOf(change.getClass())) {
+      field.setAccessible(true);
+      Object value = TypeIntrospection.get(field, change);
+      if (value instanceof Class<?> type) {
+        add(type);
+      } else if (value instanceof String name) {
+        names.append(' ').append(name);
+      }
+    }
+    return names.toString();
+  }
+
+  private void add(Class<?> type) {
+    if (!seen.add(type)) {
+      return;
+    }
+    declarations.add(type.getName());
+    if (type.isArray()) {
+      add(type.getComponentType());
+    } else if (!type.isPrimitive() && !TypeIntrospection.isOfLibrary(type)) {
+      try {
+        for (Field field : type.getDeclaredFields()) {
+          if (field.isEnumConstant()
+              || (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0) {
+            declarations.add(field.toGenericString());
+            addWithArguments(field.getGenericType());
+          }
+        }
+        Stream.ofNullable(type.getSuperclass()).forEach(this::add);
+        TypeIntrospection.casesOf(type).forEach(this::add);
+      } catch (LinkageError | TypeNotPresentException e) {
+        // A class with its own serializer may have fields from an optional library.
+        declarations.add("incomplete " + type.getName());
+      }
+    }
+  }
+
+  private void addWithArguments(Type type) {
+    if (type instanceof Class<?> plain) {
+      add(plain);
+    } else if (type instanceof ParameterizedType generic) {
+      addWithArguments(generic.getRawType());
+      Stream.of(generic.getActualTypeArguments()).forEach(this::addWithArguments);
+    } else if (type instanceof WildcardType wildcard) {
+      addWithArguments(wildcard.getUpperBounds()[0]);
+    }
+  }
+}

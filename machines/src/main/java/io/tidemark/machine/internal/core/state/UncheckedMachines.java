@@ -1,0 +1,74 @@
+package io.tidemark.machine.internal.core.state;
+
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
+import io.tidemark.internal.stream.FieldWriter;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The state machines that a replica must load after starting from a checkpoint, to learn whether
+ * its code can read them (M15). These are the ones that were unreadable before the restart, and the
+ * ones with records after the checkpoint, which a newer release may have written.
+ *
+ * <p>Beyond a limit, a state machine is checked only at its next use, like any passivated one.
+ */
+final class UncheckedMachines {
+  private static final int MAX_IDS = 10_000;
+
+  private final MachineLoader loads;
+  private final Predicate<String> isPassivated;
+  private final Set<String> waiting = new LinkedHashSet<>();
+  private final Set<String> loading = new LinkedHashSet<>();
+  private boolean isCollecting;
+
+  UncheckedMachines(MachineLoader loads, Predicate<String> isPassivated) {
+    this.loads = loads;
+    this.isPassivated = isPassivated;
+  }
+
+  /** Does nothing unless the replica is catching up from its checkpoint. */
+  void add(String id) {
+    if (isCollecting && waiting.size() < MAX_IDS) {
+      waiting.add(id);
+    }
+  }
+
+  boolean isEmpty() {
+    return waiting.isEmpty() && loading.isEmpty();
+  }
+
+  /** Call this once the replica has caught up. */
+  void loadMore() {
+    isCollecting = false;
+    while (!waiting.isEmpty() && (loading.isEmpty() || loads.hasRoom())) {
+      String id = waiting.iterator().next();
+      waiting.remove(id);
+      if (isPassivated.test(id)) {
+        loading.add(id);
+        loads.start(
+            id,
+            () -> {
+              loading.remove(id);
+              loadMore();
+            });
+      }
+    }
+  }
+
+  void writeCheckpoint(CheckpointWriter out, Set<String> unreadable) {
+    // The filter also keeps the IDs of deleted state machines out of the file.
+    Stream<String> open = Stream.concat(loading.stream(), waiting.stream()).filter(isPassivated);
+    out.bulk.list(
+        Stream.concat(unreadable.stream(), open).limit(MAX_IDS).toList(), FieldWriter::text);
+  }
+
+  void readCheckpoint(CheckpointReader in) {
+    isCollecting = true;
+    for (long left = in.bulk.number(); left > 0; left--) {
+      add(in.bulk.text());
+    }
+  }
+}

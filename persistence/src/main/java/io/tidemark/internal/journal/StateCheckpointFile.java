@@ -1,0 +1,104 @@
+package io.tidemark.internal.journal;
+
+import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.stream.CheckpointStore;
+import io.tidemark.internal.stream.StateCheckpoint;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+
+/**
+ * The file with a replica's {@link StateCheckpoint}, which spares a restart from reading the whole
+ * log. This class is thread-safe.
+ *
+ * <p>The file is only a cache, so I/O errors are logged instead of thrown. It is kept in the log's
+ * folder, so that it disappears when the log is deleted or replaced.
+ */
+public final class StateCheckpointFile implements CheckpointStore {
+  private static final Logger LOG = EscapingLogger.of(StateCheckpointFile.class);
+
+  private final Supplier<Path> location;
+  private final BackgroundFailures failures;
+  private boolean wasRead;
+
+  public StateCheckpointFile(
+      LocalStorage storage, String persistenceId, BackgroundFailures failures) {
+    this(() -> storage.logs().folder(persistenceId).resolve("streams"), failures);
+  }
+
+  /**
+   * @param location is asked only on the thread that uses the file
+   */
+  public StateCheckpointFile(Supplier<Path> location, BackgroundFailures failures) {
+    this.location = location;
+    this.failures = failures;
+  }
+
+  /**
+   * Only the first call returns the checkpoint. A second call means that the replica's state has
+   * failed, and the checkpoint could make it fail again and again.
+   */
+  @Override
+  public synchronized Optional<StateCheckpoint> read() {
+    if (wasRead) {
+      return Optional.empty();
+    }
+    wasRead = true;
+    Path path = location.get();
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(path))) {
+      return Optional.of(StateCheckpoint.read(in, Files.size(path)));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    } catch (IOException e) {
+      LOG.warn("Cannot use the checkpoint {}, and reads the whole log instead: {}", path, "" + e);
+      return Optional.empty();
+    }
+  }
+
+  @Override
+  public synchronized boolean write(StateCheckpoint checkpoint) {
+    Path path = location.get();
+    Path next = DurableFiles.next(path);
+    try {
+      try (FileChannel channel = DurableFiles.openOrCreate(next)) {
+        checkpoint.write(new BufferedOutputStream(Channels.newOutputStream(channel.truncate(0))));
+        channel.force(true);
+      }
+      DurableFiles.moveIntoPlace(next, path);
+      return true;
+    } catch (IOException e) {
+      DurableFiles.discard(next, e);
+      // Without its folder, the replica has left this node.
+      if (!(e instanceof NoSuchFileException)) {
+        failures.reportBriefly("Storing a checkpoint", e);
+        LOG.warn("Cannot write the checkpoint {}; the next start reads more: {}", path, "" + e);
+      }
+      return false;
+    }
+  }
+
+  @Override
+  public synchronized boolean delete() {
+    Path path = location.get();
+    try {
+      Files.deleteIfExists(DurableFiles.next(path));
+      Files.deleteIfExists(path);
+      return true;
+    } catch (IOException e) {
+      failures.reportBriefly("Deleting an outdated checkpoint", e);
+      LOG.warn("Cannot delete the outdated checkpoint {}, and will try again: {}", path, "" + e);
+      return false;
+    }
+  }
+}

@@ -1,0 +1,52 @@
+package io.tidemark.internal.stream;
+
+import io.tidemark.internal.log.index.LeaderEpochs;
+import io.tidemark.internal.memory.MemoryAccount;
+import java.util.Iterator;
+import java.util.function.Consumer;
+
+/**
+ * Returns the parts of a {@link StateCheckpoint} in the order in which a {@link CheckpointWriter}
+ * got them. Each method throws a runtime exception if the checkpoint is malformed.
+ */
+public final class CheckpointReader {
+  public final FieldReader fields;
+  public final FieldReader bulk;
+  private final Iterator<StreamIndex> indexes;
+
+  public CheckpointReader(StateCheckpoint checkpoint) {
+    this.fields = new FieldReader(checkpoint.fields());
+    this.bulk = new FieldReader(checkpoint.bulk());
+    this.indexes = checkpoint.indexes().iterator();
+  }
+
+  /** Replaces the entries of an index with those of the checkpoint's next index. */
+  public void readIndex(StreamIndex into) {
+    into.takeOver(indexes.next());
+  }
+
+  /**
+   * Reads a list from the bulk section. It fails before a malformed list can fill the heap.
+   *
+   * @param element reads one element, and counts it in the account
+   */
+  public void readBulkList(MemoryAccount memory, Consumer<FieldReader> element) {
+    for (long left = bulk.number(); left > 0; left--) {
+      element.accept(bulk);
+      if (memory.bytes() / 2 > memory.limit()) {
+        throw new IllegalArgumentException(memory.refusal());
+      }
+    }
+  }
+
+  public LeaderEpochs readEpochs() {
+    return LeaderEpochs.of(
+        fields.list(it -> new LeaderEpochs.Entry((int) it.number(), it.number())));
+  }
+
+  public void requireEnd() {
+    if (fields.rest().hasRemaining() || bulk.rest().hasRemaining() || indexes.hasNext()) {
+      throw new IllegalArgumentException("there are bytes after the last field");
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package io.tidemark.internal.stream;
+
+import io.tidemark.internal.log.index.LeaderEpochs;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Collects the parts of a {@link StateCheckpoint} on the thread that owns the state, so that
+ * another thread can store them. {@link CheckpointReader} returns the parts in the same order.
+ */
+public final class CheckpointWriter {
+  public final FieldWriter fields = new FieldWriter();
+  public final FieldWriter bulk = new FieldWriter();
+  private final List<StreamIndex> indexes = new ArrayList<>();
+  private final List<Runnable> deferred = new ArrayList<>();
+
+  /** Adds a copy of the index, and returns that copy. */
+  public StreamIndex addIndex(StreamIndex index) {
+    StreamIndex copy = index.copy();
+    indexes.add(copy);
+    return copy;
+  }
+
+  public void addEpochs(LeaderEpochs epochs) {
+    fields.list(epochs.entries(), (to, it) -> to.number(it.epoch()).number(it.startOffset()));
+  }
+
+  /**
+   * Leaves work on a copy to the thread that calls {@link #finish}, so that requests need not wait.
+   */
+  public void defer(Runnable work) {
+    deferred.add(work);
+  }
+
+  public StateCheckpoint finish(StateCheckpoint.Origin origin) {
+    deferred.forEach(Runnable::run);
+    return new StateCheckpoint(origin, fields.toBuffer(), bulk.toBuffer(), indexes);
+  }
+}

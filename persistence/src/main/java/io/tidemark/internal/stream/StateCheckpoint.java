@@ -1,0 +1,118 @@
+package io.tidemark.internal.stream;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
+import java.util.zip.CheckedOutputStream;
+
+/**
+ * A saved copy of the indexes that a replica of a journal or of a state machine type has built from
+ * its log. After a restart, the replica only has to read the records that follow the checkpoint. It
+ * is only a cache: if it is damaged or does not match the log, the replica reads the whole log.
+ *
+ * @param fields small structures, which can be twenty times as large once they are decoded
+ * @param bulk structures that grow with the number of stored objects, such as lists of IDs
+ */
+public record StateCheckpoint(
+    Origin origin, ByteBuffer fields, ByteBuffer bulk, List<StreamIndex> indexes) {
+  private static final int VERSION = 2;
+  private static final int MAX_INDEXES = 16;
+  private static final int CHUNK_BYTES = 64 << 10;
+
+  /**
+   * Identifies the records from which a checkpoint was built, and the code that read them.
+   *
+   * @param log names the cluster, the partition and the partition's last unclean election
+   * @param schema differs between releases of an application that may read records differently
+   * @param offset the checkpoint covers all records below this offset
+   * @param leaderEpoch the epoch of the last of those records
+   */
+  public record Origin(String log, String schema, long offset, int leaderEpoch) {}
+
+  /** Writes the format of docs/internals/storage-format.md. */
+  public void write(OutputStream to) throws IOException {
+    CheckedOutputStream checked = new CheckedOutputStream(to, new CRC32C());
+    DataOutputStream out = new DataOutputStream(checked);
+    out.writeInt(VERSION);
+    out.writeUTF(origin.log());
+    out.writeUTF(origin.schema());
+    out.writeLong(origin.offset());
+    out.writeInt(origin.leaderEpoch());
+    for (ByteBuffer section : List.of(fields, bulk)) {
+      out.writeInt(section.remaining());
+      Channels.newChannel(out).write(section.duplicate());
+    }
+    out.writeInt(indexes.size());
+    for (StreamIndex index : indexes) {
+      index.write(out);
+    }
+    out.writeInt((int) checked.getChecksum().getValue());
+    out.flush();
+  }
+
+  /**
+   * @param bytes the length of the input
+   * @throws IOException also when the checkpoint is damaged, or has another version
+   */
+  public static StateCheckpoint read(InputStream from, long bytes) throws IOException {
+    return read(from, bytes, Runtime.getRuntime().maxMemory());
+  }
+
+  static StateCheckpoint read(InputStream from, long bytes, long heapBytes) throws IOException {
+    CheckedInputStream checked = new CheckedInputStream(from, new CRC32C());
+    DataInputStream in = new DataInputStream(checked);
+    int version = in.readInt();
+    if (version != VERSION) {
+      throw new IOException("it has version %s instead of %s".formatted(version, VERSION));
+    }
+    // The checksum comes last, so it cannot prevent the allocations below.
+    if (bytes > heapBytes / 4) {
+      throw new IOException("its %s bytes exceed a quarter of the heap".formatted(bytes));
+    }
+    Origin origin = new Origin(in.readUTF(), in.readUTF(), in.readLong(), in.readInt());
+    int fieldBytes = readCount(in, bytes);
+    if (fieldBytes > heapBytes / 64) {
+      throw new IOException(
+          "its %s bytes outside the indexes exceed 1/64 of the heap".formatted(fieldBytes));
+    }
+    ByteBuffer fields = readSection(in, fieldBytes);
+    ByteBuffer bulk = readSection(in, readCount(in, bytes - fieldBytes));
+    long entriesLeft = (bytes - fieldBytes - bulk.remaining()) / StreamIndex.ENTRY_BYTES;
+    List<StreamIndex> indexes = new ArrayList<>();
+    for (int left = readCount(in, MAX_INDEXES); left > 0; left--) {
+      int entries = readCount(in, entriesLeft);
+      entriesLeft -= entries;
+      indexes.add(StreamIndex.read(in, entries));
+    }
+    int computed = (int) checked.getChecksum().getValue();
+    if (in.readInt() != computed) {
+      throw new IOException("its checksum does not match");
+    }
+    return new StateCheckpoint(origin, fields, bulk, indexes);
+  }
+
+  private static int readCount(DataInputStream in, long max) throws IOException {
+    int count = in.readInt();
+    if (count < 0 || count > max) {
+      throw new IOException("it has the length %s where 0 to %s is expected".formatted(count, max));
+    }
+    return count;
+  }
+
+  /** Reads in chunks, because the JDK allocates direct memory of the size of each read. */
+  private static ByteBuffer readSection(DataInputStream in, int length) throws IOException {
+    byte[] bytes = new byte[length];
+    for (long at = 0; at < length; at += CHUNK_BYTES) {
+      in.readFully(bytes, (int) at, (int) Math.min(CHUNK_BYTES, length - at));
+    }
+    return ByteBuffer.wrap(bytes);
+  }
+}

@@ -1,0 +1,149 @@
+package io.tidemark.internal.standby.checkpoint;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.CoordinatorRequestSender;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.record.CorruptRecordException;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.stream.CheckpointStore;
+import io.tidemark.internal.stream.StateCheckpoint;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Reads a replica's checkpoint at a start, and checks that it was built from the records that the
+ * log has now. The log may have lost its end, or have been replaced, since the checkpoint was
+ * written.
+ *
+ * <p>Two logs of a partition that have the same leader epoch at an offset have the same history up
+ * to that offset. It is therefore enough to read the last batch that the checkpoint covers.
+ */
+public final class CheckpointLoader {
+  /** Without enough replicas, the high watermark may stay low. Local reads must still work then. */
+  private static final long COMMIT_WAIT_NANOS = 60_000_000_000L;
+
+  /** The empty state that waits for the checkpoint. */
+  public interface Target {
+    /** Returns the origin that a checkpoint of this state would have now. */
+    StateCheckpoint.Origin origin();
+
+    void restore(StateCheckpoint checkpoint, FetchResponse.Cleaned cleaned);
+
+    /**
+     * @param reason why the checkpoint does not fit; null if there is none
+     */
+    void startWithoutCheckpoint(String reason);
+  }
+
+  private final PartitionId partition;
+  private final CoordinatorRequestSender sender;
+  private final CheckpointStore store;
+  private final Target target;
+  private StateCheckpoint candidate;
+  private boolean isBusy;
+  private long retryAt;
+  private long giveUpAt = Long.MAX_VALUE;
+
+  public CheckpointLoader(
+      PartitionId partition,
+      CoordinatorRequestSender sender,
+      CheckpointStore store,
+      Target target) {
+    this.partition = partition;
+    this.sender = sender;
+    this.store = store;
+    this.target = target;
+  }
+
+  /** Call this after each input, until the target has got the result. */
+  public void advance() {
+    if (isBusy || sender.now < retryAt) {
+      return;
+    }
+    isBusy = true;
+    if (candidate == null) {
+      sender.offload(store::read, this::wasRead);
+    } else {
+      fetch(candidate.origin().offset(), this::checkCommitted);
+    }
+  }
+
+  private void wasRead(Optional<StateCheckpoint> found) {
+    if (found.isEmpty()) {
+      target.startWithoutCheckpoint(null);
+    } else if (!found.get().origin().log().equals(target.origin().log())) {
+      target.startWithoutCheckpoint("it belongs to another log, or precedes an unclean election");
+    } else if (!found.get().origin().schema().equals(target.origin().schema())) {
+      target.startWithoutCheckpoint("it was written by code with another version or other classes");
+    } else {
+      candidate = found.get();
+      isBusy = false;
+    }
+  }
+
+  private void fetch(long offset, Consumer<FetchResponse> then) {
+    sender.askLog(
+        FetchRequest.reader(partition, -1, offset, 0, 1),
+        response -> {
+          ErrorCode error = response.error();
+          if (error == ErrorCode.NONE) {
+            then.accept(response);
+          } else if (error == ErrorCode.OFFSET_NOT_AVAILABLE) {
+            awaitCommit();
+          } else if (error.isRetriable()) {
+            retry();
+          } else {
+            target.startWithoutCheckpoint("reading the log at its offset failed with " + error);
+          }
+        });
+  }
+
+  private void checkCommitted(FetchResponse response) {
+    long offset = candidate.origin().offset();
+    if (response.highWatermark() < offset) {
+      awaitCommit();
+    } else {
+      fetch(offset - 1, this::checkLastBatch);
+    }
+  }
+
+  private void awaitCommit() {
+    giveUpAt = Math.min(giveUpAt, sender.now + COMMIT_WAIT_NANOS);
+    if (sender.now < giveUpAt) {
+      retry();
+    } else {
+      target.startWithoutCheckpoint("the log is still not committed up to its offset");
+    }
+  }
+
+  private void retry() {
+    isBusy = false;
+    retryAt = sender.now + 1;
+  }
+
+  private void checkLastBatch(FetchResponse response) {
+    if (response.cleaned().tombstonesRemovedBelow() > candidate.origin().offset()) {
+      target.startWithoutCheckpoint("compaction has removed deletions that followed it");
+    } else if (!response.records().hasRemaining()) {
+      awaitCommit();
+    } else if (beginsWithEpoch(response.records(), candidate.origin().leaderEpoch())) {
+      target.restore(candidate, response.cleaned());
+    } else {
+      target.startWithoutCheckpoint("the log has other records than those it was built from");
+    }
+  }
+
+  private static boolean beginsWithEpoch(ByteBuffer records, int leaderEpoch) {
+    try {
+      List<RecordBatch> batches = RecordBatches.list(records.duplicate());
+      return !batches.isEmpty() && batches.get(0).leaderEpoch() == leaderEpoch;
+    } catch (CorruptRecordException e) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,81 @@
+package io.tidemark.simulation;
+
+import io.tidemark.internal.stream.CheckpointStore;
+import io.tidemark.internal.stream.StateCheckpoint;
+import io.tidemark.simulation.plan.SimulationFeature;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Optional;
+
+/** Stores a standby's checkpoint beside its simulated log, in the format of the real file. */
+public final class SimulatedCheckpoints implements CheckpointStore {
+  private final SimulatedStandby standby;
+
+  SimulatedCheckpoints(SimulatedStandby standby) {
+    this.standby = standby;
+  }
+
+  private SimulatedLog log() {
+    return standby.broker.node().log(standby.partition);
+  }
+
+  public static StateCheckpoint withOrigin(StateCheckpoint content, StateCheckpoint.Origin origin) {
+    return new StateCheckpoint(origin, content.fields(), content.bulk(), content.indexes());
+  }
+
+  @Override
+  public Optional<StateCheckpoint> read() {
+    byte[] bytes = log() == null ? null : log().checkpoint;
+    if (bytes == null) {
+      return Optional.empty();
+    }
+    Simulation sim = standby.broker.node().sim;
+    // Random runs must also cover the load of a whole log.
+    if (!sim.mix.has(SimulationFeature.SCRIPTED) && sim.random.happens(0.4)) {
+      return Optional.empty();
+    }
+    try {
+      StateCheckpoint found = StateCheckpoint.read(new ByteArrayInputStream(bytes), bytes.length);
+      sim.coverage.count("checkpoint-read");
+      return Optional.of(
+          withOrigin(
+              found,
+              sim.rules.checkpointOrigin(
+                  found.origin(), () -> fittingAt(found.origin().offset()))));
+    } catch (IOException damaged) {
+      return Optional.empty();
+    }
+  }
+
+  private StateCheckpoint.Origin fittingAt(long offset) {
+    StateCheckpoint.Origin own = standby.applier.origin();
+    return new StateCheckpoint.Origin(
+        own.log(), own.schema(), offset, log().state().epochs().epochAt(offset - 1));
+  }
+
+  @Override
+  public boolean write(StateCheckpoint checkpoint) {
+    SimulatedNode node = standby.broker.node();
+    if (log() == null || node.fullUntil > node.sim.now) {
+      return false;
+    }
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try {
+      checkpoint.write(out);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    log().checkpoint = out.toByteArray();
+    return true;
+  }
+
+  @Override
+  public boolean delete() {
+    if (log() != null) {
+      log().checkpoint = null;
+    }
+    return true;
+  }
+}
