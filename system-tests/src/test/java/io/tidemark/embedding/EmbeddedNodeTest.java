@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
@@ -179,9 +180,10 @@ class EmbeddedNodeTest {
 
   /** A stop that waits for the shard coordinator's successor ends with a warning, too. */
   @ParameterizedTest
-  @ValueSource(ints = {1, 3})
+  @CsvSource({"1, false", "3, false", "1, true", "3, true"})
   @Tag("long")
-  void a_healthy_start_and_stop_log_no_warning(int nodes) {
+  void a_healthy_start_and_stop_log_no_warning(int nodes, boolean fastFailover) {
+    String include = fastFailover ? "include \"entity-failover.conf\"\n" : "";
     var log = new ListAppender<ILoggingEvent>();
     log.list = new CopyOnWriteArrayList<>();
     log.start();
@@ -193,7 +195,7 @@ class EmbeddedNodeTest {
     try {
       List<Integer> ports = FreePorts.find(nodes);
       for (int index = 0; index < nodes; index++) {
-        start(node(index, ports, directory));
+        start(node(index, ports, directory) + include);
       }
       assertPersists(systems.get(0));
       systems.forEach(it -> result(Tidemark.get(it).whenReady()));
