@@ -65,7 +65,7 @@ class SeveralMachinesTest {
                       .thenReply(n -> n))
           .onCommand(
               Borrow.class,
-              (s, it, e) -> e.none().call("loan", new Loan(e.machineId())).thenReply(n -> n))
+              (s, it, e) -> e.none().call(new Loan(e.machineId())).thenReply(n -> n))
           .onCommand(
               Report.class,
               (s, it, e) ->
