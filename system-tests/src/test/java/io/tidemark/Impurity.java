@@ -22,7 +22,10 @@ enum Impurity {
           "java.time.ZonedDateTime.now")),
   THREADS(
       List.of("java.lang.Thread", "java.util.concurrent.", "java.util.Timer"),
-      Set.of("java.util.concurrent.TimeUnit", "java.util.concurrent.ThreadLocalRandom"),
+      Set.of(
+          "java.util.concurrent.TimeUnit",
+          "java.util.concurrent.TimeoutException",
+          "java.util.concurrent.ThreadLocalRandom"),
       Set.of("java.lang.Object.wait", "java.lang.Object.notify", "java.lang.Object.notifyAll")),
   FILES(
       List.of("java.io.", "java.nio.file.", "java.nio.channels.", "java.net."),

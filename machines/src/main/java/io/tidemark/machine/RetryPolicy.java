@@ -45,6 +45,8 @@ public final class RetryPolicy {
    * is cancelled, and a later result is ignored. Cancelling a stage does not always stop the work
    * behind it, so choose a timeout above that of the client which the function uses.
    *
+   * <p>An idle partition may notice a timeout up to a second late.
+   *
    * @throws IllegalArgumentException unless the timeout is between 1 ms and 365 days
    */
   public RetryPolicy withTimeout(Duration timeout) {

@@ -64,8 +64,7 @@ class SeveralMachinesTest {
                       .startTimer("again", it, Duration.ofMillis(it.ms))
                       .thenReply(n -> n))
           .onCommand(
-              Borrow.class,
-              (s, it, e) -> e.none().call(new Loan(e.machineId())).thenReply(n -> n))
+              Borrow.class, (s, it, e) -> e.none().call(new Loan(e.machineId())).thenReply(n -> n))
           .onCommand(
               Report.class,
               (s, it, e) ->

@@ -3,6 +3,7 @@ package io.tidemark.machine.internal;
 import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.machine.internal.core.timers.ExternalCallAttempts;
 import java.time.Duration;
@@ -29,12 +30,16 @@ public record ExternalCallShutdown(
 
   private CompletionStage<Done> drain() {
     CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
-    // A downed node usually cannot commit any outcome, and should restart soon.
+    // A node that was downed or has failed usually cannot commit any outcome, and should restart
+    // soon.
     boolean isDowned =
         shutdown
             .getShutdownReason()
             .equals(Optional.of(CoordinatedShutdown.clusterDowningReason()));
-    long waitNanos = isDowned ? 0 : shutdown.timeout(PHASE).toNanos() - 5 * POLL_INTERVAL.toNanos();
+    long waitNanos =
+        isDowned || FatalFailureMonitor.get(system).hasFailed()
+            ? 0
+            : shutdown.timeout(PHASE).toNanos() - 5 * POLL_INTERVAL.toNanos();
     CompletableFuture<Done> drained = new CompletableFuture<>();
     poll(System.nanoTime() + waitNanos, drained);
     return drained;

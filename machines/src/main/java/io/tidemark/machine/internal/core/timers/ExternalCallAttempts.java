@@ -98,10 +98,8 @@ public final class ExternalCallAttempts {
     final ExternalCallPolicy policy;
     final TimerRecord call;
 
-    /** Null until the attempt has ended. */
-    volatile Outcome outcome;
-
     private final Pool pool;
+    private Outcome outcome;
     private Consumer<Outcome> receiver;
     private long deadline;
     private long endedAt;
@@ -116,6 +114,11 @@ public final class ExternalCallAttempts {
       this.pool = pool;
       this.policy = policy;
       this.call = call;
+    }
+
+    /** Returns null until the attempt has ended. */
+    Outcome outcome() {
+      return port.locked(() -> outcome);
     }
 
     /** Queues the attempt. The consumer gets its outcome on any thread. */

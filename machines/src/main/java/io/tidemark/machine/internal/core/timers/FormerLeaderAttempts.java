@@ -126,7 +126,7 @@ public final class FormerLeaderAttempts {
   }
 
   private static Payload replyOf(Attempt attempt, int maxBytes) {
-    Outcome outcome = attempt.outcome;
+    Outcome outcome = attempt.outcome();
     if (outcome == null) {
       return null;
     }

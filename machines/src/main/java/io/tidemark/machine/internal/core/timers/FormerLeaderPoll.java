@@ -85,8 +85,8 @@ final class FormerLeaderPoll {
       inquiry.peers().retainAll(peers.keySet());
       // This replica may be the former leader itself.
       Attempt attempt = own.find(inquiry.call());
-      if (attempt == null ? inquiry.peers().isEmpty() : attempt.outcome != null) {
-        finish(inquiry, attempt == null ? null : attempt.outcome);
+      if (attempt == null ? inquiry.peers().isEmpty() : attempt.outcome() != null) {
+        finish(inquiry, attempt == null ? null : attempt.outcome());
       }
     }
     peers.forEach(this::askIfDue);
