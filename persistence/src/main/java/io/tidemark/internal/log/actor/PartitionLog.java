@@ -93,6 +93,7 @@ public final class PartitionLog
   private final ActorRef<Notice> owner;
   private final JournalSpaceReclaimer spaceReclaimer;
   private final LatestLogStates latest;
+  private final ShutdownSnapshot atShutdown = new ShutdownSnapshot();
   private boolean secondSnapshotDue;
   private boolean isRetryingSnapshot;
 
@@ -186,7 +187,10 @@ public final class PartitionLog
 
   @Override
   public EventHandler<LogState, LogEvent> eventHandler() {
-    return LogState::apply;
+    return (state, event) -> {
+      atShutdown.count(event);
+      return state.apply(event);
+    };
   }
 
   @Override
@@ -197,7 +201,7 @@ public final class PartitionLog
             SnapshotCompleted.class,
             (state, signal) -> snapshotTaken(signal.metadata().sequenceNr(), state))
         .onSignal(SnapshotFailed.class, this::snapshotFailed)
-        .onSignal(PostStop.instance(), this::publishState)
+        .onSignal(PostStop.instance(), this::stopped)
         .build();
   }
 
@@ -210,6 +214,7 @@ public final class PartitionLog
               .formatted(persistenceId().id(), state.sequenceNr(), last));
     }
     publishState(state);
+    atShutdown.register(context.getSystem(), persistenceId().id(), snapshotStore);
     owner.tell(new Recovered(state));
     if (state.cleaning().pass() > 0) {
       // The process may have ended before it deleted the events that the last pass replaced.
@@ -217,7 +222,13 @@ public final class PartitionLog
     }
   }
 
+  private void stopped(LogState state) {
+    atShutdown.cancel();
+    latest.reached(persistenceId().id(), state);
+  }
+
   private void publishState(LogState state) {
+    atShutdown.persisted(state);
     latest.reached(persistenceId().id(), state);
   }
 
@@ -258,6 +269,7 @@ public final class PartitionLog
   }
 
   private void snapshotTaken(long sequenceNr, LogState state) {
+    atShutdown.snapshotTaken();
     spaceReclaimer.snapshotTaken(sequenceNr, state);
     if (spaceReclaimer.awaitsSecond(state)) {
       context.getSelf().tell(new TakeSecondSnapshot());

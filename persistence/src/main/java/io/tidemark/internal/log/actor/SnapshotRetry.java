@@ -13,9 +13,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Sends a {@link PartitionLog}'s state directly to the snapshot store after a snapshot has failed.
- * Akka takes snapshots only after persisting an event, but a full disk has no room for an event per
- * attempt, and no space can be freed until a snapshot succeeds.
+ * Sends a {@link PartitionLog}'s state directly to the snapshot store after a snapshot has failed,
+ * or when the node stops. Akka takes snapshots only after persisting an event, but a full disk has
+ * no room for an event per attempt, and no space can be freed until a snapshot succeeds.
  */
 final class SnapshotRetry {
   private static final Duration REPLY_TIMEOUT = Duration.ofMinutes(10);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.actor.CoordinatedShutdown;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
@@ -510,5 +511,36 @@ class PartitionLogTest {
     } catch (IOException e) {
       return false;
     }
+  }
+
+  @Test
+  void a_graceful_shutdown_takes_a_snapshot_so_that_the_next_start_replays_nothing()
+      throws IOException {
+    LogState written =
+        inSystem(
+            kit -> {
+              Started log = start(kit);
+              LogState state = log.state();
+              while (state.bytes() < 256 << 10) {
+                state =
+                    log.persist(
+                        new BatchesAppended(LogFixtures.batch(0, state.endOffset(), 1_000), 0));
+              }
+              CoordinatedShutdown.get(kit.system())
+                  .runAll(CoordinatedShutdown.unknownReason())
+                  .toCompletableFuture()
+                  .join();
+              return state;
+            });
+
+    inSystem(
+        kit -> {
+          var snapshots = LocalStorage.get(kit.system()).snapshots().list("topic-0@1");
+          assertEquals(
+              List.of(written.sequenceNr()),
+              snapshots.stream().map(it -> it.sequenceNr()).toList());
+          assertEquals(written, start(kit).state());
+          return null;
+        });
   }
 }

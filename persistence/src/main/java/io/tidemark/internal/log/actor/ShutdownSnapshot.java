@@ -1,0 +1,76 @@
+package io.tidemark.internal.log.actor;
+
+import akka.Done;
+import akka.actor.Cancellable;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorSystem;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Takes a snapshot of a log's state when the node stops gracefully. Without it, the next start
+ * would read up to a whole snapshot interval of each log. The log's actor cannot do this as it
+ * stops, because it is stopped together with its parent and gets no message first.
+ */
+final class ShutdownSnapshot {
+  /** Replaying less than this at the next start is cheaper than a snapshot. */
+  private static final long MIN_BYTES = 256 << 10;
+
+  /** The handover of leaderships follows, and must not wait for a slow disk. */
+  private static final long WAIT_MS = 1_000;
+
+  private long bytesSinceSnapshot;
+  private Cancellable task;
+
+  /** The state to save, or null. Only this field is read outside the log's actor. */
+  private volatile LogState unsaved;
+
+  void register(ActorSystem<?> system, String persistenceId, String snapshotStore) {
+    task =
+        CoordinatedShutdown.get(system)
+            .addCancellableTask(
+                CoordinatedShutdown.PhaseServiceStop(),
+                "tidemark-log-snapshot",
+                () -> save(system, persistenceId, snapshotStore));
+  }
+
+  private CompletionStage<Done> save(
+      ActorSystem<?> system, String persistenceId, String snapshotStore) {
+    LogState state = unsaved;
+    if (state == null) {
+      return CompletableFuture.completedFuture(Done.done());
+    }
+    // If the snapshot fails, the next start merely replays more events.
+    return SnapshotRetry.save(state, persistenceId, snapshotStore, system)
+        .handle((saved, failure) -> Done.done())
+        .toCompletableFuture()
+        .completeOnTimeout(Done.done(), WAIT_MS, TimeUnit.MILLISECONDS);
+  }
+
+  /** Counts an event that is written or replayed. */
+  void count(LogEvent event) {
+    if (event instanceof LogEvent.BatchesAppended appended) {
+      bytesSinceSnapshot += appended.batches().remaining();
+    } else if (event instanceof LogEvent.BatchesCleaned cleaned) {
+      bytesSinceSnapshot += cleaned.content().buffer().remaining();
+    }
+  }
+
+  void persisted(LogState state) {
+    unsaved = bytesSinceSnapshot < MIN_BYTES ? null : state;
+  }
+
+  void snapshotTaken() {
+    bytesSinceSnapshot = 0;
+    unsaved = null;
+  }
+
+  void cancel() {
+    if (task != null) {
+      task.cancel();
+    }
+  }
+}
