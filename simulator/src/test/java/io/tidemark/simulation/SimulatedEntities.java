@@ -280,7 +280,7 @@ public final class SimulatedEntities {
     return ended(
         "load",
         snapshots
-            .loadForRecovery(id, SnapshotRange.ALL, heads -> {})
+            .loadForRecovery(id, SnapshotRange.ALL, heads -> {}, lookup -> lookup)
             .thenApply(it -> it.map(s -> JournalHistory.textOf(s.state())).orElse("")),
         text -> require(stream, floor, text, SimulatedEntities::lastItem));
   }

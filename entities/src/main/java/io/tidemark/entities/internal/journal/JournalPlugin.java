@@ -138,7 +138,10 @@ public final class JournalPlugin extends AbstractActor {
         .read(
             order,
             id,
-            it -> onlyReads ? it.events().head(id) : actor.recover(it.events(), from - 1, known))
+            it ->
+                onlyReads
+                    ? it.events().head(id)
+                    : recovery.withoutPermit(actor.recover(it.events(), from - 1, known)))
         .thenCompose(
             head ->
                 stores

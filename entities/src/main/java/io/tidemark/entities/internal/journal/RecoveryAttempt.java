@@ -1,6 +1,7 @@
 package io.tidemark.entities.internal.journal;
 
 import akka.actor.ActorRef;
+import akka.actor.NoSerializationVerificationNeeded;
 import io.tidemark.cluster.internal.journal.EntityHeads;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
@@ -8,13 +9,20 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One attempt of an actor to recover, for as long as it has its permit. Akka does not check that
  * the snapshot and the events that the actor gets belong together. Thread-safe.
  */
 final class RecoveryAttempt {
+  record Lend(RecoveryAttempt attempt) implements NoSerializationVerificationNeeded {}
+
+  record Reclaim(RecoveryAttempt attempt, CompletableFuture<Void> granted)
+      implements NoSerializationVerificationNeeded {}
+
   private final ActorRef actor;
+  private final @Nullable ActorRef lendTo;
   private volatile Supplier<CompletionStage<Long>> newestSnapshot =
       () -> CompletableFuture.completedFuture(0L);
   private volatile long checkedTo;
@@ -23,8 +31,31 @@ final class RecoveryAttempt {
 
   private record StampedHeads(EntityHeads heads, LocalWriteTracker.Stamp stamp) {}
 
-  RecoveryAttempt(ActorRef actor) {
+  /**
+   * @param lendTo the actor that manages the permits, or null if nobody was waiting for one
+   */
+  RecoveryAttempt(ActorRef actor, @Nullable ActorRef lendTo) {
     this.actor = actor;
+    this.lendTo = lendTo;
+  }
+
+  ActorRef actor() {
+    return actor;
+  }
+
+  /**
+   * Lends the permit to other entities during a lookup that reads no records. The returned stage
+   * completes when this attempt has a permit again. See {@link RecoveryPermits}.
+   */
+  <T> CompletionStage<T> withoutPermit(CompletionStage<T> lookup) {
+    ActorRef permits = lendTo;
+    if (permits == null || lookup.toCompletableFuture().isDone()) {
+      return lookup;
+    }
+    CompletableFuture<Void> granted = new CompletableFuture<>();
+    permits.tell(new Lend(this), actor);
+    lookup.whenComplete((result, failure) -> permits.tell(new Reclaim(this, granted), actor));
+    return granted.thenCompose(done -> lookup);
   }
 
   /** A restarted actor keeps its ref, and would apply the rest of this replay to its new state. */

@@ -20,19 +20,20 @@ import com.typesafe.config.Config;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntSupplier;
 import scala.Option;
 
 /**
- * The mailbox of Akka's permits to recover. Entities that wait for one unavailable partition would
- * take them all. So it passes the requests to an actor that does not count those. A higher {@code
- * max-concurrent-recoveries} would instead remove the protection of each journal.
+ * Redirects requests for recovery permits from Akka's permitter to an actor that follows {@link
+ * RecoveryPermits}. With Akka's own, entities that only wait for a partition leader would take all
+ * permits. Raising {@code max-concurrent-recoveries} instead would remove the limit on replays,
+ * also for the application's other journals.
  */
 public final class RecoveryPermitsMailbox
     implements MailboxType, ProducesMessageQueue<UnboundedMailbox.MessageQueue> {
@@ -75,7 +76,7 @@ public final class RecoveryPermitsMailbox
 
   /** An actor without a permit, such as a migration's, gets one that never ends. */
   static RecoveryAttempt recoveryOf(ClassicActorSystemProvider system, ActorRef actor) {
-    return Id.INSTANCE.get(system).granted().getOrDefault(actor, new RecoveryAttempt(actor));
+    return Id.INSTANCE.get(system).granted().getOrDefault(actor, new RecoveryAttempt(actor, null));
   }
 
   @Override
@@ -93,14 +94,14 @@ public final class RecoveryPermitsMailbox
   }
 
   private static final class Permits extends AbstractActorWithTimers {
-    private final int max;
+    private final RecoveryPermits<ActorRef> permits;
     private final List<IntSupplier> exempt = new ArrayList<>();
-    private final Set<ActorRef> waiting = new LinkedHashSet<>();
+    private final Map<ActorRef, CompletableFuture<Void>> reclaiming = new HashMap<>();
     private final Map<ActorRef, RecoveryAttempt> granted;
 
     Permits(int max, Map<ActorRef, RecoveryAttempt> granted) {
       this.granted = granted;
-      this.max = max;
+      this.permits = new RecoveryPermits<>(max, this::exempted);
     }
 
     @Override
@@ -114,6 +115,8 @@ public final class RecoveryPermitsMailbox
           .match(RecoveryPermitter.RequestRecoveryPermit$.class, it -> request(sender()))
           .match(RecoveryPermitter.ReturnRecoveryPermit$.class, it -> release(sender()))
           .match(Terminated.class, it -> release(it.actor()))
+          .match(RecoveryAttempt.Lend.class, this::lend)
+          .match(RecoveryAttempt.Reclaim.class, this::reclaim)
           .match(Exempt.class, it -> exempt.add(it.recoveries()))
           .match(Check.class, it -> grant())
           .build();
@@ -121,29 +124,51 @@ public final class RecoveryPermitsMailbox
 
     private void request(ActorRef actor) {
       revoke(actor);
-      waiting.add(getContext().watch(actor));
+      permits.request(getContext().watch(actor));
       grant();
     }
 
     private void release(ActorRef actor) {
       revoke(getContext().unwatch(actor));
-      waiting.remove(actor);
       grant();
+    }
+
+    private void lend(RecoveryAttempt.Lend request) {
+      if (!request.attempt().hasEnded()) {
+        permits.lend(request.attempt().actor());
+        grant();
+      }
+    }
+
+    private void reclaim(RecoveryAttempt.Reclaim request) {
+      ActorRef actor = request.attempt().actor();
+      if (!request.attempt().hasEnded() && permits.reclaim(actor, System.nanoTime())) {
+        reclaiming.put(actor, request.granted());
+        grant();
+      } else {
+        request.granted().complete(null);
+      }
     }
 
     /** So all messages of a replay reach the actor before its next permit does. */
     private void revoke(ActorRef actor) {
       Optional.ofNullable(granted.remove(actor)).ifPresent(RecoveryAttempt::end);
+      permits.release(actor, System.nanoTime());
+      // The entity's next calls to the plugin are queued behind this one.
+      Optional.ofNullable(reclaiming.remove(actor)).ifPresent(it -> it.complete(null));
     }
 
     private void grant() {
-      while (!waiting.isEmpty() && (granted.size() < max || granted.size() - exempted() < max)) {
-        ActorRef next = waiting.iterator().next();
-        waiting.remove(next);
-        granted.put(next, new RecoveryAttempt(next));
-        next.tell(RecoveryPermitter.RecoveryPermitGranted$.MODULE$, self());
+      for (ActorRef next : permits.grant(System.nanoTime())) {
+        CompletableFuture<Void> reclaimed = reclaiming.remove(next);
+        if (reclaimed != null) {
+          reclaimed.complete(null);
+        } else {
+          granted.put(next, new RecoveryAttempt(next, permits.isContended() ? self() : null));
+          next.tell(RecoveryPermitter.RecoveryPermitGranted$.MODULE$, self());
+        }
       }
-      if (!waiting.isEmpty() && !timers().isTimerActive(CHECK)) {
+      if (permits.isContended() && !timers().isTimerActive(CHECK)) {
         timers().startSingleTimer(CHECK, new Check(), CHECK);
       }
     }

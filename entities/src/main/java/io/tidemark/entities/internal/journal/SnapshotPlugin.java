@@ -70,7 +70,8 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
             persistenceId,
             it ->
                 it.snapshots()
-                    .loadForRecovery(persistenceId, rangeOf(criteria), remember)
+                    .loadForRecovery(
+                        persistenceId, rangeOf(criteria), remember, recovery::withoutPermit)
                     .thenCompose(found -> selected(persistenceId, found))));
   }
 

@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * Saves, loads and deletes entity snapshots in the replicated journal. This class is thread-safe.
@@ -102,15 +103,19 @@ public final class SnapshotStore {
    *
    * @param ifNoSnapshots receives the entity's heads if it has no snapshots, which saves the replay
    *     a second read. Loading a snapshot can take long, so a replay after one reads them again
+   * @param aroundLookup wraps the lookup of the heads, and so can delay the reading of records
    */
   public CompletionStage<Optional<Snapshot>> loadForRecovery(
-      String persistenceId, SnapshotRange range, Consumer<EntityHeads> ifNoSnapshots) {
+      String persistenceId,
+      SnapshotRange range,
+      Consumer<EntityHeads> ifNoSnapshots,
+      UnaryOperator<CompletionStage<StreamHead>> aroundLookup) {
     EntityStream stream = stream(persistenceId, JournalCommand.ANY);
     return order.run(
         persistenceId,
         () ->
             stream.fromHead(
-                headForRecovery(stream, ifNoSnapshots),
+                aroundLookup.apply(headForRecovery(stream, ifNoSnapshots)),
                 head -> load(stream, head, new Search(range, 1))));
   }
 

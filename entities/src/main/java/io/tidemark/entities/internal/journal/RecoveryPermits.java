@@ -1,0 +1,116 @@
+package io.tidemark.entities.internal.journal;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntSupplier;
+
+/**
+ * Decides which entities may recover. This is a pure core; times are monotonic nanoseconds.
+ *
+ * <p>A short recovery mostly waits for a partition leader to say where the entity's records end.
+ * These lookups are sent in batches, which stay nearly empty if Akka's 50 permits are spread over
+ * 16 partitions. A recovery therefore lends its permit out during a lookup, and gets one back,
+ * ahead of new recoveries, before it reads any records.
+ *
+ * <p>Akka's recovery timeout runs meanwhile. So only as many additional recoveries start as have
+ * finished in the last second, which is almost none when replays are long or the disk is slow.
+ *
+ * <p>Invariant: at most {@code max} recoveries read records, unless one has waited 20 s to get its
+ * permit back. At most ten times as many have started, not counting those whose partition is
+ * unavailable.
+ */
+final class RecoveryPermits<A> {
+  private static final int MAX_EXTRA_PER_PERMIT = 9;
+  private static final long RECENT_NANOS = 1_000_000_000L;
+
+  /** Below Akka's default {@code recovery-event-timeout} of 30 s. */
+  private static final long MAX_RECLAIM_NANOS = 20_000_000_000L;
+
+  private final int max;
+  private final IntSupplier stalled;
+  private final Set<A> waiting = new LinkedHashSet<>();
+  private final Set<A> holding = new HashSet<>();
+  private final Set<A> lending = new HashSet<>();
+  private final Map<A, Long> reclaimingSince = new LinkedHashMap<>();
+  private final Deque<Long> finishedAt = new ArrayDeque<>();
+
+  /**
+   * @param stalled returns how many recoveries wait for an unavailable partition
+   */
+  RecoveryPermits(int max, IntSupplier stalled) {
+    this.max = max;
+    this.stalled = stalled;
+  }
+
+  void request(A entity) {
+    waiting.add(entity);
+  }
+
+  void lend(A entity) {
+    if (holding.remove(entity)) {
+      lending.add(entity);
+    }
+  }
+
+  /** Returns whether the entity must wait for {@link #grant}, because it had lent its permit. */
+  boolean reclaim(A entity, long now) {
+    boolean hadLent = lending.remove(entity);
+    if (hadLent) {
+      reclaimingSince.put(entity, now);
+    }
+    return hadLent;
+  }
+
+  /** The entity has recovered, failed or stopped. */
+  void release(A entity, long now) {
+    waiting.remove(entity);
+    lending.remove(entity);
+    reclaimingSince.remove(entity);
+    if (holding.remove(entity)) {
+      finishedAt.add(now);
+    }
+  }
+
+  boolean isContended() {
+    return !waiting.isEmpty() || !reclaimingSince.isEmpty();
+  }
+
+  /** Returns the entities that get a permit now, for the first time or again. */
+  List<A> grant(long now) {
+    while (finishedAt.size() > (long) MAX_EXTRA_PER_PERMIT * max
+        || (!finishedAt.isEmpty() && now - finishedAt.element() > RECENT_NANOS)) {
+      finishedAt.remove();
+    }
+    List<A> granted = new ArrayList<>();
+    int exempt = isContended() ? stalled.getAsInt() : 0;
+    // Durable state recoveries, for example, keep their permits while they are stalled.
+    long permits = (long) max + Math.max(0, exempt - lending.size());
+    while (!reclaimingSince.isEmpty()) {
+      Map.Entry<A, Long> first = reclaimingSince.entrySet().iterator().next();
+      if (holding.size() >= permits && now - first.getValue() < MAX_RECLAIM_NANOS) {
+        return granted;
+      }
+      granted.add(grantFirst(reclaimingSince.keySet()));
+    }
+    while (!waiting.isEmpty()
+        && holding.size() < permits
+        && holding.size() + lending.size() - exempt - finishedAt.size() < max) {
+      granted.add(grantFirst(waiting));
+    }
+    return granted;
+  }
+
+  private A grantFirst(Set<A> queue) {
+    A first = queue.iterator().next();
+    queue.remove(first);
+    holding.add(first);
+    return first;
+  }
+}
