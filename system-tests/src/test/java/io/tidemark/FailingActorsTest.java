@@ -95,7 +95,7 @@ class FailingActorsTest {
         "tidemark.log-snapshot-store",
         "tidemark.entities.journal",
         "tidemark.entities.snapshot-store",
-        "cluster/core/daemon/downingProvider",
+        "tidemark-failover",
         REGION);
   }
 

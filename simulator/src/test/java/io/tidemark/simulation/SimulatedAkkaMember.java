@@ -158,6 +158,6 @@ final class SimulatedAkkaMember {
                     joined.at() < members.get(uid).at()));
           }
         });
-    return new ClusterMembershipView(hasJoined(), others, unreachable);
+    return new ClusterMembershipView(hasJoined(), others, unreachable, Map.of());
   }
 }

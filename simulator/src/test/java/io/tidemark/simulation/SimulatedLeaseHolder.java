@@ -40,7 +40,8 @@ public final class SimulatedLeaseHolder {
     this.sim = node.sim;
     long session = sim.shape.controller().sessionTimeout().toNanos();
     long uid = FailoverCore.uidOf(broker.core().incarnation());
-    var setup = new FailoverCore.Setup(node.id, uid, ClusterTopology.address(node.id), session);
+    var setup =
+        new FailoverCore.Setup(node.id, uid, ClusterTopology.address(node.id), session, STABLE);
     this.member = new SimulatedAkkaMember(node, uid);
     this.lease = sim.rules.lease();
     this.others = sim.rules.endedSessions(session);

@@ -85,7 +85,7 @@ final class FailoverMutants {
           Set<Observation> own = new HashSet<>();
           cluster.unreachable().forEach(it -> own.add(new Observation(node.uid(), it.subject())));
           return super.timePassed(
-              new ClusterMembershipView(cluster.up(), cluster.others(), own), now);
+              new ClusterMembershipView(cluster.up(), cluster.others(), own, cluster.plain()), now);
         }
       };
     }
@@ -102,7 +102,7 @@ final class FailoverMutants {
           Set<Observation> own = new HashSet<>(cluster.unreachable());
           own.removeIf(it -> it.observer() != node.uid() && it.subject() != node.uid());
           return super.timePassed(
-              new ClusterMembershipView(cluster.up(), cluster.others(), own), now);
+              new ClusterMembershipView(cluster.up(), cluster.others(), own, cluster.plain()), now);
         }
       };
     }

@@ -17,6 +17,7 @@ import io.tidemark.cluster.internal.FailoverHistory;
 import io.tidemark.cluster.internal.HostSettingsCheck;
 import io.tidemark.cluster.internal.NodeMetadataCache;
 import io.tidemark.cluster.internal.NodeObserver;
+import io.tidemark.cluster.internal.NodeStartHooks;
 import io.tidemark.cluster.internal.PeerCrashDetector;
 import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.cluster.internal.hosting.HostingContext;
@@ -150,6 +151,7 @@ public final class Node implements Extension {
             TidemarkSettings.withBoundAddress(system.settings().config(), address),
             unique.longUid());
     settings.warnings().forEach(LOG::warn);
+    NodeStartHooks.of(system).nodeStarts();
     SecuritySettings security = SecuritySettings.from(system.settings().config());
     security.checkExposure(system.settings().config()).forEach(LOG::warn);
     this.failureMonitor = FatalFailureMonitor.get(system);

@@ -37,6 +37,14 @@ public final class DeepStackExecutor extends ExecutorServiceConfigurator {
     return Thread.currentThread() instanceof EntityThread;
   }
 
+  /** Returns whether the dispatcher with that ID uses this executor. */
+  static boolean runs(Config config, String dispatcher) {
+    String executor = dispatcher + ".executor";
+    return !dispatcher.isEmpty()
+        && config.hasPath(executor)
+        && config.getString(executor).equals(DeepStackExecutor.class.getName());
+  }
+
   @Override
   public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threads) {
     AtomicLong started = new AtomicLong();

@@ -7,15 +7,21 @@ import akka.actor.Address;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Lets the entities of an actor system handle messages while its node has a session lease, and at
- * no other time. {@link EntityMailbox} asks it before each message.
+ * Shares the current failover decisions of a node with its mailboxes. Above all, it says whether
+ * entities may handle messages, which {@link EntityMailbox} asks before each message.
+ *
+ * <p>A unit test may load the application's settings without running a node. Nobody would obtain a
+ * lease there, so the gate stays open until a node starts and enables it.
  */
 public final class EntityLeaseGate implements Extension {
+  static final String STABLE_AFTER = "akka.cluster.split-brain-resolver.stable-after";
+
   /** Makes an actor look into its mailbox again; never gets into it. */
   static final Object LOOK = new WakeUp();
 
@@ -27,10 +33,11 @@ public final class EntityLeaseGate implements Extension {
 
     @Override
     public EntityLeaseGate createExtension(ExtendedActorSystem system) {
-      return new EntityLeaseGate();
+      return new EntityLeaseGate(system.settings().config().getDuration(STABLE_AFTER));
     }
   }
 
+  private final CustomMailboxGuard customMailboxes = new CustomMailboxGuard();
   private final Set<ActorRef> waiting = ConcurrentHashMap.newKeySet();
 
   /** In the time of {@link System#nanoTime}. */
@@ -41,12 +48,42 @@ public final class EntityLeaseGate implements Extension {
   /** {@code host:port} of each. */
   private volatile Set<String> readyOthers = Set.of();
 
+  private volatile Duration removalMargin;
+  private volatile boolean enabled;
+
+  private EntityLeaseGate(Duration removalMargin) {
+    this.removalMargin = removalMargin;
+  }
+
   public static EntityLeaseGate of(ActorSystem system) {
     return Id.INSTANCE.get(system);
   }
 
+  void enable() {
+    enabled = true;
+  }
+
+  boolean isEnabled() {
+    return enabled;
+  }
+
+  CustomMailboxGuard customMailboxes() {
+    return customMailboxes;
+  }
+
+  /**
+   * How long the entities of a member that is removed now must wait before they start elsewhere.
+   */
+  Duration removalMargin() {
+    return removalMargin;
+  }
+
+  void setRemovalMargin(Duration margin) {
+    removalMargin = margin;
+  }
+
   public boolean isOpen() {
-    return closesAt - System.nanoTime() > 0 && !ended;
+    return !enabled || (closesAt - System.nanoTime() > 0 && !ended);
   }
 
   /** Returns whether the actor may handle a message now; if not, it is woken when it may. */
@@ -74,7 +111,7 @@ public final class EntityLeaseGate implements Extension {
 
   /** Returns whether entities can run on that node, which may be this one. */
   boolean isReady(Address node) {
-    return node.hasLocalScope() ? isOpen() : readyOthers.contains(hostPort(node));
+    return !enabled || node.hasLocalScope() ? isOpen() : readyOthers.contains(hostPort(node));
   }
 
   void othersAreReady(Set<String> addresses) {

@@ -2,14 +2,15 @@ package io.tidemark.entities.internal.failover;
 
 import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
+import akka.actor.ExtendedActorSystem;
+import akka.dispatch.DequeBasedMessageQueueSemantics;
 import akka.dispatch.Envelope;
 import akka.dispatch.MailboxType;
 import akka.dispatch.MessageQueue;
 import akka.dispatch.ProducesMessageQueue;
+import akka.dispatch.UnboundedDequeBasedMailbox;
 import akka.dispatch.UnboundedDequeBasedMessageQueueSemantics;
 import com.typesafe.config.Config;
-import java.util.Deque;
-import java.util.concurrent.ConcurrentLinkedDeque;
 import org.jspecify.annotations.Nullable;
 import scala.Option;
 
@@ -17,65 +18,97 @@ import scala.Option;
  * The mailbox of entities, {@code tidemark.entities.mailbox}. It hands out a message only while
  * this node has its session lease. What the actor system itself wants of an actor is always done,
  * so that actors can be stopped at any time.
+ *
+ * <p>If its settings have an {@code inner-mailbox-type}, a mailbox of that type stores the
+ * messages, so that an entity can combine the lease with priorities or a capacity.
  */
 public final class EntityMailbox
     implements MailboxType, ProducesMessageQueue<EntityMailbox.Messages> {
 
+  private static final String INNER = "inner-mailbox-type";
+
+  private final Config config;
+
   /** Made by Akka, of the mailbox's settings. */
-  public EntityMailbox(ActorSystem.Settings settings, Config config) {}
+  public EntityMailbox(ActorSystem.Settings settings, Config config) {
+    this.config = config;
+  }
 
   @Override
   public MessageQueue create(Option<ActorRef> owner, Option<ActorSystem> system) {
     if (owner.isEmpty() || system.isEmpty()) {
       throw new IllegalArgumentException("tidemark.entities.mailbox is for actors only");
     }
-    return new Messages(owner.get(), EntityLeaseGate.of(system.get()));
+    MessageQueue queue =
+        config.hasPath(INNER)
+            ? inner((ExtendedActorSystem) system.get()).create(owner, system)
+            : new UnboundedDequeBasedMailbox.MessageQueue();
+    return new Messages(owner.get(), EntityLeaseGate.of(system.get()), queue);
   }
 
-  /** An unbounded queue behind the {@link EntityLeaseGate}. */
+  private MailboxType inner(ExtendedActorSystem system) {
+    String name = config.getString(INNER);
+    try {
+      return Class.forName(name, true, system.dynamicAccess().classLoader())
+          .asSubclass(MailboxType.class)
+          .getConstructor(ActorSystem.Settings.class, Config.class)
+          .newInstance(system.settings(), config);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalArgumentException(
+          "Cannot create the mailbox %s = %s. Check its name and settings".formatted(INNER, name),
+          e);
+    }
+  }
+
+  /** Puts another queue behind the {@link EntityLeaseGate}. */
   public static final class Messages
       implements UnboundedDequeBasedMessageQueueSemantics, MessageQueue {
     private final ActorRef owner;
     private final EntityLeaseGate gate;
-    private final Deque<Envelope> queue = new ConcurrentLinkedDeque<>();
+    private final MessageQueue queue;
 
-    Messages(ActorRef owner, EntityLeaseGate gate) {
+    Messages(ActorRef owner, EntityLeaseGate gate, MessageQueue queue) {
       this.owner = owner;
       this.gate = gate;
+      this.queue = queue;
+      gate.customMailboxes().checksLease(owner);
     }
 
     @Override
     public void enqueue(ActorRef receiver, Envelope envelope) {
       if (envelope.message() != EntityLeaseGate.LOOK) {
-        queue.addLast(envelope);
+        queue.enqueue(receiver, envelope);
       }
     }
 
     @Override
     public void enqueueFirst(ActorRef receiver, Envelope envelope) {
-      queue.addFirst(envelope);
+      if (!(queue instanceof DequeBasedMessageQueueSemantics deque)) {
+        throw new IllegalStateException(
+            "%s uses a stash, so its %s must be a deque-based mailbox"
+                .formatted(owner.path(), INNER));
+      }
+      deque.enqueueFirst(receiver, envelope);
     }
 
     @Override
     public @Nullable Envelope dequeue() {
-      return queue.isEmpty() || !gate.admits(owner) ? null : queue.pollFirst();
+      return hasMessages() ? queue.dequeue() : null;
     }
 
     @Override
     public boolean hasMessages() {
-      return !queue.isEmpty() && gate.admits(owner);
+      return queue.hasMessages() && gate.admits(owner);
     }
 
     @Override
     public int numberOfMessages() {
-      return queue.size();
+      return queue.numberOfMessages();
     }
 
     @Override
     public void cleanUp(ActorRef actor, MessageQueue deadLetters) {
-      for (Envelope left = queue.pollFirst(); left != null; left = queue.pollFirst()) {
-        deadLetters.enqueue(actor, left);
-      }
+      queue.cleanUp(actor, deadLetters);
     }
   }
 }

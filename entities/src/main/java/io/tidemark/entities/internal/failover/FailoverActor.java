@@ -9,11 +9,9 @@ import akka.actor.ExtendedActorSystem;
 import akka.actor.typed.javadsl.Adapter;
 import akka.cluster.Cluster;
 import akka.cluster.ClusterEvent;
-import akka.cluster.ClusterEvent.CurrentClusterState;
 import akka.cluster.ClusterEvent.MemberEvent;
 import akka.cluster.Member;
 import akka.cluster.MemberStatus;
-import akka.cluster.Reachability;
 import akka.cluster.UniqueAddress;
 import akka.event.Logging;
 import akka.event.LoggingAdapter;
@@ -21,7 +19,6 @@ import akka.pattern.Patterns;
 import akka.remote.RemoteActorRefProvider;
 import akka.remote.artery.QuarantinedEvent;
 import akka.remote.artery.ThisActorSystemQuarantinedEvent;
-import akka.stream.SystemMaterializer;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.NodeObserver;
@@ -43,17 +40,13 @@ import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.UntrustedText;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import scala.Option;
-import scala.jdk.javaapi.CollectionConverters;
 
-/** The shell of {@link FailoverCore}; Akka Cluster starts it on each node. */
+/** The shell of {@link FailoverCore}; {@code FastFailover} starts it on each node. */
 final class FailoverActor extends AbstractActorWithTimers {
   private static final Duration TICK = Duration.ofMillis(50);
 
@@ -74,23 +67,29 @@ final class FailoverActor extends AbstractActorWithTimers {
   private final Cluster cluster = Cluster.get(getContext().getSystem());
   private final EntityLeaseGate gate = EntityLeaseGate.of(getContext().getSystem());
   private final long origin = System.nanoTime();
+  private final MembershipReader membership = new MembershipReader(cluster);
+  private final DowningProviderSwitch provider;
   private final FailoverCore core;
   private final FailoverDurationTracker times;
 
-  @SuppressWarnings("NullAway.Init") // The first message sets it.
+  @SuppressWarnings("NullAway.Init") // Null until the node has started.
   private Node tidemark;
 
   FailoverActor() {
     Config config = getContext().getSystem().settings().config();
     UniqueAddress self = cluster.selfUniqueAddress();
-    TidemarkSettings settings = TidemarkSettings.from(config, self.longUid());
+    String address = hostPort(self.address());
+    TidemarkSettings settings =
+        TidemarkSettings.from(TidemarkSettings.withBoundAddress(config, address), self.longUid());
     long session = settings.controller().sessionTimeout().toNanos();
     this.times = new FailoverDurationTracker(session);
     Duration pause = config.getDuration("akka.cluster.failure-detector.acceptable-heartbeat-pause");
-    String address = hostPort(self.address());
+    Duration stableAfter = config.getDuration(EntityLeaseGate.STABLE_AFTER);
+    this.provider = new DowningProviderSwitch(getContext(), stableAfter);
     this.core =
         new FailoverCore(
-            new FailoverCore.Setup(settings.brokerId(), self.longUid(), address, session),
+            new FailoverCore.Setup(
+                settings.brokerId(), self.longUid(), address, session, stableAfter.toNanos()),
             new SessionLease(),
             new EndedSessions(session),
             new KeepMajorityFallback(
@@ -98,7 +97,7 @@ final class FailoverActor extends AbstractActorWithTimers {
             now());
   }
 
-  /** Not on this thread: Tidemark waits for Akka Cluster, which waits for this actor. */
+  /** Waits for the node on another thread, because the downing provider may be needed earlier. */
   @Override
   public void preStart() {
     FatalFailureMonitor.get(getContext().getSystem()).watch(getSelf());
@@ -106,6 +105,7 @@ final class FailoverActor extends AbstractActorWithTimers {
         .getSystem()
         .eventStream()
         .subscribe(getSelf(), ThisActorSystemQuarantinedEvent.class);
+    getTimers().startTimerWithFixedDelay("tick", new Tick(), TICK);
     Executor blocking =
         getContext().getSystem().dispatchers().lookup("tidemark.blocking-dispatcher");
     akka.actor.ActorSystem system = getContext().getSystem();
@@ -145,9 +145,6 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   private void onStarted(Started started) {
     tidemark = started.tidemark();
-    // Akka keeps the result of the first call, which must not be an entity's: see
-    // InheritedDispatcher.
-    SystemMaterializer.get(getContext().getSystem()).materializer().executionContext();
     ActorRef self = getSelf();
     tidemark.observe(
         new NodeObserver() {
@@ -162,7 +159,6 @@ final class FailoverActor extends AbstractActorWithTimers {
           }
         });
     cluster.subscribe(self, ClusterEvent.initialStateAsEvents(), MemberEvent.class);
-    getTimers().startTimerWithFixedDelay("tick", new Tick(), TICK);
   }
 
   /** Its actor system ends by itself then. */
@@ -203,16 +199,23 @@ final class FailoverActor extends AbstractActorWithTimers {
   }
 
   private void timePassed() {
-    List<OtherMember> others = others();
-    boolean up = cluster.selfMember().status() == MemberStatus.up();
-    perform(core.timePassed(new ClusterMembershipView(up, others, observations()), now()));
+    if (cluster.isTerminated()) {
+      // The actor system can outlive its membership, but its entities now belong to other nodes.
+      gate.end();
+      gate.customMailboxes().enforce(false);
+      return;
+    }
+    ClusterMembershipView view = membership.read();
+    perform(core.timePassed(view, now()));
+    provider.follow(core.rule());
     gate.openUntil(origin + Math.max(-1, core.leaseEndsAt()));
-    gate.othersAreReady(core.ready(others));
+    gate.customMailboxes().enforce(gate.isOpen());
+    gate.othersAreReady(core.ready(view));
     times.takeComplete().forEach(it -> FailoverReporter.report(it, tidemark.failovers()));
   }
 
   private List<String> voters() {
-    return tidemark.voterAddresses();
+    return tidemark == null ? List.of() : tidemark.voterAddresses();
   }
 
   private int controllerId() {
@@ -234,40 +237,11 @@ final class FailoverActor extends AbstractActorWithTimers {
   /** By a member of another cluster that means nothing. */
   private void onQuarantined(ThisActorSystemQuarantinedEvent event) {
     boolean byMember =
-        others().stream().anyMatch(member -> member.uid() == event.remoteAddress().uid());
+        membership.read().others().stream()
+            .anyMatch(member -> member.uid() == event.remoteAddress().uid());
     if (byMember) {
       perform(core.quarantined());
     }
-  }
-
-  private List<OtherMember> others() {
-    CurrentClusterState state = cluster.state();
-    Set<Member> unreachable = state.getUnreachable();
-    List<OtherMember> others = new ArrayList<>();
-    for (Member member : state.getMembers()) {
-      if (!member.uniqueAddress().equals(cluster.selfUniqueAddress())) {
-        others.add(
-            new OtherMember(
-                hostPort(member.address()),
-                member.uniqueAddress().longUid(),
-                !unreachable.contains(member) && member.status() != MemberStatus.down(),
-                member.status() == MemberStatus.up(),
-                member.upNumber() < cluster.selfMember().upNumber()));
-      }
-    }
-    return others;
-  }
-
-  private Set<ClusterMembershipView.Observation> observations() {
-    Set<ClusterMembershipView.Observation> unreachable = new HashSet<>();
-    for (Reachability.Record it :
-        CollectionConverters.asJava(cluster.readView().reachability().records())) {
-      if (!it.status().equals(Reachability.Reachable$.MODULE$)) {
-        unreachable.add(
-            new ClusterMembershipView.Observation(it.observer().longUid(), it.subject().longUid()));
-      }
-    }
-    return unreachable;
   }
 
   private void perform(List<FailoverEffect> effects) {

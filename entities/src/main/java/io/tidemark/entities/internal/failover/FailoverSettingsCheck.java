@@ -4,6 +4,7 @@ import akka.actor.Deploy;
 import akka.actor.Deployer;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.internal.replica.ReplicaSharding;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,29 +13,34 @@ import java.util.TreeSet;
 import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** The settings around {@link QuorumDowningProvider} without which entities are not safe. */
+/**
+ * Finds settings of the application that undo a part of {@code entity-failover.conf}. It refuses
+ * the start if all entities would be unsafe, and warns if only some are concerned.
+ */
 final class FailoverSettingsCheck {
   /** The phase of the shutdown after which other nodes may start this node's entities. */
   static final String END_OF_LEASE = "tidemark-end-lease";
 
-  private static final String ENTITIES = "/sharding/*/*/*";
-  private static final String MAILBOX = "tidemark.entities.mailbox";
-  private static final String TWO_NODES =
-      " can run on two nodes at once. In akka.actor.deployment, give that path mailbox = "
-          + MAILBOX;
-  private static final String SMALL_STACKS =
-      " run on threads with small stacks: some hundred commands behind one slow write can end the"
-          + " JVM. Their streams can also run without the lease. In akka.actor.deployment, give that"
-          + " path a dispatcher with executor = ";
+  /** The cluster role of the members that have fast failover. */
+  static final String ROLE = "tidemark-failover";
 
-  /** The settings by which children and streams get the lease. */
-  private static final Map<String, Class<?>> INHERITED =
+  private static final String RETRIES = "akka.cluster.singleton.min-number-of-hand-over-retries";
+  private static final String COORDINATOR_MAILBOX = "tidemark.entities.coordinator-mailbox";
+
+  /** The settings by which entities get the lease. */
+  private static final Map<String, Class<?>> REQUIRED =
       Map.of(
-          "akka.actor.default-dispatcher.type", InheritedDispatcher.class,
           "akka.actor.default-mailbox.mailbox-type", InheritedMailbox.ForClassic.class,
           "akka.actor.mailbox.unbounded-deque-based.mailbox-type", InheritedMailbox.ForStash.class,
-          "akka.actor.typed.default-mailbox.mailbox-type", InheritedMailbox.ForTyped.class,
-          "akka.stream.materializer.mailbox.mailbox-type", InheritedMailbox.ForStreams.class);
+          "akka.actor.typed.default-mailbox.mailbox-type", InheritedMailbox.ForTyped.class);
+
+  /** The settings by which the streams of entities get the lease. */
+  private static final Map<String, String> FOR_STREAMS =
+      Map.of(
+          "akka.actor.default-dispatcher.type", InheritedDispatcher.class.getName(),
+          "akka.stream.materializer.dispatcher", "akka.actor.default-dispatcher",
+          "akka.stream.materializer.mailbox.mailbox-type",
+              InheritedMailbox.ForStreams.class.getName());
 
   private FailoverSettingsCheck() {}
 
@@ -42,52 +48,84 @@ final class FailoverSettingsCheck {
    * @throws IllegalArgumentException when entities would not be stopped in time
    */
   static void check(Config config) {
-    Object entities = config.getObject("akka.actor.deployment").unwrapped().get(ENTITIES);
-    if (!(entities instanceof Map<?, ?> deployment) || !MAILBOX.equals(deployment.get("mailbox"))) {
+    if (!config.getStringList("akka.cluster.roles").contains(ROLE)) {
       throw new IllegalArgumentException(
-          "akka.cluster.downing-provider-class is QuorumDowningProvider, but entities do not have the"
-              + " mailbox %s: they could run on two nodes. Put 'include classpath(\"entity-failover.conf\")' into"
-                  .formatted(MAILBOX)
-              + " application.conf instead");
+          "akka.cluster.roles lacks the role by which members recognize fast failover. After your own roles, add: akka.cluster.roles += "
+              + ROLE);
+    }
+    REQUIRED.forEach(
+        (path, type) -> {
+          if (!config.getString(path).equals(type.getName())) {
+            throw new IllegalArgumentException(
+                "%s is %s, but fast failover needs its own default mailbox to pause entities. Remove this setting and choose the mailbox for individual actors, or remove entity-failover.conf"
+                    .formatted(path, config.getString(path)));
+          }
+        });
+    for (String block : List.of("singleton", "sharding.coordinator-singleton")) {
+      checkRetries(config, "akka.cluster." + block + ".hand-over-retry-interval");
     }
   }
 
   /**
-   * One for each setting that leaves entities without the lease, or without large stacks.
+   * A singleton manager that runs out of retries restarts and starts its singleton. Akka makes the
+   * retries outlast its own removal margin, but does not know the one of {@link
+   * RemovalMarginQueue}.
+   */
+  private static void checkRetries(Config config, String interval) {
+    Duration margin = config.getDuration(EntityLeaseGate.STABLE_AFTER);
+    long needed = margin.dividedBy(config.getDuration(interval)) + 3;
+    if (config.getInt(RETRIES) < needed) {
+      throw new IllegalArgumentException(
+          "With %s = %s ms, a singleton could start on a second node before stable-after (%s ms) has passed. Add: %s = %s"
+              .formatted(
+                  interval,
+                  config.getDuration(interval).toMillis(),
+                  margin.toMillis(),
+                  RETRIES,
+                  needed));
+    }
+  }
+
+  /**
+   * Returns a warning for each setting that leaves some actors without the lease or large stacks.
+   * {@link CustomMailboxGuard} checks an entity's own mailbox and dispatcher when it starts.
    *
-   * @param deployer Akka's own look-up, because one deployment can hide another
+   * @param deployer Akka's own lookup, because one deployment can hide another
    */
   static List<String> warnings(Config config, Deployer deployer) {
     Set<String> warnings = new TreeSet<>();
-    INHERITED.forEach(
-        (path, type) -> {
-          if (!config.getString(path).equals(type.getName())) {
+    FOR_STREAMS.forEach(
+        (path, value) -> {
+          if (!config.getString(path).equals(value)) {
             warnings.add(
-                "%s is %s, so children and streams of entities can run on two nodes at once. Remove this setting"
+                "%s is %s, so streams of entities can run on two nodes at once. Remove this setting"
                     .formatted(path, config.getString(path)));
           }
         });
-    String streams = config.getString("akka.stream.materializer.dispatcher");
-    if (!streams.equals("akka.actor.default-dispatcher")) {
-      warnings.add(
-          "akka.stream.materializer.dispatcher is %s, so streams of entities can run on two nodes at once. Remove this setting"
-              .formatted(streams));
-    }
     for (String path : config.getObject("akka.actor.deployment").keySet()) {
       List<String> names = List.of(path.substring(1).split("/", -1));
       List<String> entity = entityAt(names);
       if (!entity.isEmpty()) {
-        Deploy own = lookUp(deployer, entity);
-        String entities = "The entities at /" + String.join("/", entity);
-        if (!hasDeepStacks(config, own.dispatcher())) {
-          warnings.add(entities + SMALL_STACKS + DeepStackExecutor.class.getName());
+        List<String> parent = entity.subList(0, entity.size() - 1);
+        if (lookUp(deployer, entity).dispatcher().isEmpty()
+            && !DeepStackExecutor.runs(config, lookUp(deployer, parent).dispatcher())) {
+          warnings.add(
+              "The entities below /%s run on threads with small stacks, so a few hundred commands behind one slow write can crash the JVM, and their streams do not wait for the lease. In akka.actor.deployment, give that path dispatcher = tidemark.entities.dispatcher"
+                  .formatted(String.join("/", parent)));
         }
-        if (!own.mailbox().equals(MAILBOX)) {
-          warnings.add(entities + TWO_NODES);
+        if (names.size() >= parent.size()
+            && !checksLease(config, lookUp(deployer, names).mailbox())) {
+          warnings.add(
+              "The actors at %s have a mailbox that does not check the lease, so they can run on two nodes at once. See \"Custom dispatchers and mailboxes\" in docs/how-to/failover.md"
+                  .formatted(path));
         }
-        String mailbox = lookUp(deployer, names).mailbox();
-        if (names.size() > entity.size() && !mailbox.isEmpty() && !mailbox.equals(MAILBOX)) {
-          warnings.add("The children at " + path + TWO_NODES);
+      } else if (path.matches("/sharding/[^/]+Coordinator(/.*)?")
+          && !names.get(1).startsWith(ReplicaSharding.KEY.name())) {
+        List<String> coordinator = List.of("sharding", names.get(1), "singleton", "coordinator");
+        if (!lookUp(deployer, coordinator).mailbox().equals(COORDINATOR_MAILBOX)) {
+          warnings.add(
+              "The shard coordinator at /%s can move shards before their node has stopped them. In akka.actor.deployment, give that path mailbox = %s"
+                  .formatted(String.join("/", coordinator), COORDINATOR_MAILBOX));
         }
       }
     }
@@ -113,10 +151,9 @@ final class FailoverSettingsCheck {
     return found.isDefined() ? found.get() : Deploy.local();
   }
 
-  private static boolean hasDeepStacks(Config config, String dispatcher) {
-    String executor = dispatcher + ".executor";
-    return !dispatcher.isEmpty()
-        && config.hasPath(executor)
-        && config.getString(executor).equals(DeepStackExecutor.class.getName());
+  private static boolean checksLease(Config config, String mailbox) {
+    String type = mailbox + ".mailbox-type";
+    return mailbox.isEmpty()
+        || (config.hasPath(type) && config.getString(type).equals(EntityMailbox.class.getName()));
   }
 }

@@ -9,8 +9,9 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 
 /**
- * The type of Akka's default dispatcher. An actor or stream that an entity starts gets threads like
- * the entity's instead, and passes them on. All others get the usual ones.
+ * Replaces the type of Akka's default dispatcher, so that entities get threads with large stacks
+ * unless their code chooses a dispatcher. Shards and singleton managers run on such threads, and
+ * every actor or stream that is started from one inherits them. All others get the usual threads.
  *
  * <p>A stream of the system's materializer, such as a projection, is no child of its entity. Akka
  * looks its dispatcher up on the entity's thread, and has no other link between the two. {@link

@@ -21,7 +21,8 @@ import scala.Option;
 /**
  * Replaces Akka's default mailboxes. Every actor below a shard or a singleton's manager gets the
  * queue of {@link EntityMailbox}, so it waits with its entity. Sharding's replicators get a {@link
- * ReplicatorMessageQueue}, and all others Akka's own queue.
+ * ReplicatorMessageQueue}, singleton managers a {@link RemovalMarginQueue}, and all others Akka's
+ * own queue.
  *
  * <p>A deployment with {@code **} cannot do this. It would replace a mailbox that the code has
  * chosen, and Akka refuses it for an actor with its parent's dispatcher.
@@ -76,32 +77,49 @@ public abstract class InheritedMailbox
 
   @Override
   public final MessageQueue create(Option<ActorRef> owner, Option<ActorSystem> system) {
-    if (owner.isDefined() && system.isDefined() && isReplicatorOfSharding(owner.get())) {
+    if (owner.isEmpty() || system.isEmpty() || !(owner.get() instanceof ActorRefWithCell actor)) {
+      return usual.create(owner, system);
+    }
+    if (isReplicatorOfSharding(actor)) {
       return new ReplicatorMessageQueue(system.get());
     }
-    return owner.isDefined() && system.isDefined() && needsLease(owner.get())
-        ? new EntityMailbox.Messages(owner.get(), EntityLeaseGate.of(system.get()))
-        : usual.create(owner, system);
+    if (is(actor, Shard.class) || is(actor, ClusterSingletonManager.class)) {
+      EntityLeaseGate gate = EntityLeaseGate.of(system.get());
+      if (gate.isEnabled() && hasEntities(actor)) {
+        ActorRef type = is(actor, Shard.class) ? actor.getParent() : actor;
+        gate.customMailboxes().parentCreated(actor, type.path().toStringWithoutAddress());
+      }
+    }
+    // Replicas need no margin, because each of them can run only on the node that has its disk.
+    if (is(actor, ClusterSingletonManager.class)
+        && !actor.path().name().equals(ReplicaSharding.KEY.name() + "Coordinator")) {
+      return new RemovalMarginQueue(system.get());
+    }
+    MessageQueue queue = usual.create(owner, system);
+    return needsLease(actor)
+        ? new EntityMailbox.Messages(actor, EntityLeaseGate.of(system.get()), queue)
+        : queue;
   }
 
-  /** Tidemark's replicas and the shard coordinators must always run. */
   boolean needsLease(ActorRef actor) {
     ActorRef child = actor;
     while (child instanceof ActorRefWithCell ref && !(child.path() instanceof RootActorPath)) {
-      ActorRef parent = ref.getParent();
-      if (is(parent, Shard.class)) {
-        return !parent.path().parent().name().equals(ReplicaSharding.KEY.name());
+      child = ref.getParent();
+      if (child instanceof ActorRefWithCell parent && hasEntities(parent)) {
+        return true;
       }
-      if (parent instanceof ActorRefWithCell manager
-          && is(manager, ClusterSingletonManager.class)) {
-        return !is(manager.getParent(), ClusterShardingGuardian.class);
-      }
-      child = parent;
     }
     return false;
   }
 
-  /** By its name, because an actor has no cell yet when it gets its mailbox. */
+  /** Tidemark's replicas and the shard coordinators must always run, so they do not count. */
+  private static boolean hasEntities(ActorRefWithCell parent) {
+    return is(parent, Shard.class)
+        ? !parent.path().parent().name().equals(ReplicaSharding.KEY.name())
+        : is(parent, ClusterSingletonManager.class)
+            && !is(parent.getParent(), ClusterShardingGuardian.class);
+  }
+
   private boolean isReplicatorOfSharding(ActorRef actor) {
     String name = actor.path().name();
     return this instanceof ForClassic

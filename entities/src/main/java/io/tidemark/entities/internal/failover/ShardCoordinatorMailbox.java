@@ -32,7 +32,7 @@ public final class ShardCoordinatorMailbox
   @Override
   public MessageQueue create(Option<ActorRef> owner, Option<ActorSystem> system) {
     EntityLeaseGate gate = EntityLeaseGate.of(system.get());
-    return new UnboundedDequeBasedMailbox.MessageQueue() {
+    return new RemovalMarginQueue(system.get()) {
       private volatile boolean initialized;
 
       @Override

@@ -1,6 +1,7 @@
 package io.tidemark.entities.internal.lease;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -10,9 +11,23 @@ import java.util.stream.Collectors;
  *
  * @param up whether this node is a member that has finished joining
  * @param unreachable what the failure detectors of all members report, also this node's
+ * @param plain the members without fast failover, by uid
  */
 public record ClusterMembershipView(
-    boolean up, List<OtherMember> others, Set<Observation> unreachable) {
+    boolean up,
+    List<OtherMember> others,
+    Set<Observation> unreachable,
+    Map<Long, PlainStatus> plain) {
+
+  /** The status of a member without fast failover. Each step needs Akka's gossip to converge. */
+  public enum PlainStatus {
+    /** Joining or weakly up. Some members may not know it yet. */
+    JOINING,
+    /** Up or leaving. All members know it. */
+    UP,
+    /** Exiting or down. Some members may already have seen its removal. */
+    EXITING
+  }
 
   /** The member with the uid {@code observer} gets no heartbeats from {@code subject}. */
   public record Observation(long observer, long subject) {}

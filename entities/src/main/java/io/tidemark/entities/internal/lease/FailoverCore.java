@@ -1,6 +1,7 @@
 package io.tidemark.entities.internal.lease;
 
 import io.tidemark.entities.internal.lease.ClusterMembershipView.Observation;
+import io.tidemark.entities.internal.lease.ClusterMembershipView.PlainStatus;
 import io.tidemark.entities.internal.lease.FailoverEffect.Confirm;
 import io.tidemark.entities.internal.lease.FailoverEffect.Down;
 import io.tidemark.entities.internal.lease.FailoverEffect.Report;
@@ -25,7 +26,8 @@ import java.util.function.Predicate;
  *
  * <p>Invariant: a member is removed only when its session lease is over forever, or when it never
  * had one. So its entities, which work under that lease, have stopped before others start them.
- * Without a quorum, {@link KeepMajorityFallback} decides instead.
+ * Without a quorum, {@link KeepMajorityFallback} decides instead. While some members lack fast
+ * failover, this core removes nobody to take over: see {@link DowningRuleSelector}.
  *
  * <p>A fenced node only waits. It ends when another member has had its lease revoked, in order to
  * take over its entities.
@@ -37,14 +39,17 @@ public class FailoverCore {
    * @param uid of this actor system
    * @param address its {@code host:port}
    * @param sessionNanos the session time-out, the same on all nodes
+   * @param stableAfterNanos the split-brain resolver's {@code stable-after}
    */
-  public record Setup(int brokerId, long uid, String address, long sessionNanos) {}
+  public record Setup(
+      int brokerId, long uid, String address, long sessionNanos, long stableAfterNanos) {}
 
   private final Setup node;
   private final SessionLease lease;
   private final EndedSessions sessions;
   private final KeepMajorityFallback fallback;
   private final LeaseStatusReporter reports;
+  private final DowningRuleSelector selector;
 
   /** A member that is not silent to the quorum may be unreachable for so many nanoseconds. */
   private final long patience;
@@ -61,6 +66,7 @@ public class FailoverCore {
   /** By the uid of the actor system. */
   private Map<Long, RegisteredBroker> brokers = Map.of();
 
+  private long seenAt;
   private long seenOffset;
   private long revokedAt = -1;
 
@@ -81,6 +87,7 @@ public class FailoverCore {
     this.sessions = sessions;
     this.fallback = fallback;
     this.patience = 2 * fallback.stableNanos();
+    this.selector = new DowningRuleSelector(node.stableAfterNanos());
     this.reports = new LeaseStatusReporter(node.brokerId(), now);
   }
 
@@ -138,20 +145,35 @@ public class FailoverCore {
         new ShutDownNode());
   }
 
-  /** The addresses of the members that may get shards, because the quorum gives them leases. */
-  public Set<String> ready(Collection<OtherMember> others) {
+  public DowningRule rule() {
+    return selector.rule();
+  }
+
+  /** The addresses of the members that may get shards, because entities can run there. */
+  public Set<String> ready(ClusterMembershipView cluster) {
     Set<String> ready = new HashSet<>();
-    others.stream()
-        .filter(it -> is(it, RegisteredBroker::mayHoldLease))
-        .forEach(it -> ready.add(it.address()));
+    for (OtherMember member : cluster.others()) {
+      PlainStatus plain = cluster.plain().get(member.uid());
+      // Members that have not seen a plain member join would take over without waiting for it.
+      if (plain != null
+          ? plain != PlainStatus.JOINING
+          : rule() == DowningRule.PROVIDER || is(member, RegisteredBroker::mayHoldLease)) {
+        ready.add(member.address());
+      }
+    }
     return ready;
   }
 
   /** When this node's entities have to stop, unless that changes; see {@link SessionLease}. */
   public long leaseEndsAt() {
-    return lease.isOver() || fallback.blocks()
-        ? -1
-        : Math.max(lease.endsAt(), fallback.runsUntil());
+    if (lease.isOver()) {
+      return -1;
+    }
+    return switch (rule()) {
+      case PROVIDER -> seenAt + node.sessionNanos();
+      case TRANSITION -> fallback.blocks() ? -1 : lease.endsAt();
+      case QUORUM -> fallback.blocks() ? -1 : Math.max(lease.endsAt(), fallback.runsUntil());
+    };
   }
 
   /** Due about every 50 ms, and after each change of the metadata. */
@@ -166,12 +188,32 @@ public class FailoverCore {
     boolean leased = lease.isValid(now);
     cluster.uids(this::hasSuccessor).forEach(fallback::replaced);
     fallback.timePassed(cluster, it -> isLost(it, leased, now), leased, now);
-    if (fallback.mustRestart()) {
-      return end("it was cut off from most members for too long");
+    selector.timePassed(cluster, now);
+    seenAt = now;
+    reports.rule(rule(), cluster, out);
+    if (rule() != DowningRule.PROVIDER) {
+      if (fallback.mustRestart()) {
+        return end("it was cut off from most members for too long");
+      }
+      if (now >= leaseEndsAt() && selector.isDecisionNear(cluster)) {
+        return concede(cluster);
+      }
+      reports.lease(leased, now, out);
     }
-    reports.lease(leased, now, out);
-    reports.fallback(fallback, now, out);
     observe(cluster, leased, now);
+    if (rule() == DowningRule.QUORUM) {
+      reports.fallback(fallback, now, out);
+      takeOver(cluster, now, out);
+    }
+    revokeRemoved(leased, now, out);
+    Set<Long> present = cluster.uids(it -> true);
+    downed.retainAll(present);
+    reportedLinks.retainAll(present);
+    incarnations.keySet().removeIf(it -> !present.contains(it) && !brokers.containsKey(it));
+    return out;
+  }
+
+  private void takeOver(ClusterMembershipView cluster, long now, List<FailoverEffect> out) {
     for (OtherMember member : cluster.others()) {
       if (fallback.removes(member)) {
         down(member, "it is unreachable, and without a quorum most members decide", out);
@@ -179,11 +221,35 @@ public class FailoverCore {
         judge(member, cluster, now, out);
       }
     }
-    Set<Long> present = cluster.uids(it -> true);
-    downed.retainAll(present);
-    reportedLinks.retainAll(present);
-    incarnations.keySet().removeIf(it -> !present.contains(it) && !brokers.containsKey(it));
+  }
+
+  /** Shuts down this side of a network partition, whose plain members cannot know that it lost. */
+  protected List<FailoverEffect> concede(ClusterMembershipView cluster) {
+    List<FailoverEffect> out = new ArrayList<>();
+    cluster.others().stream()
+        .filter(it -> it.reachable() && cluster.plain().containsKey(it.uid()))
+        .forEach(it -> out.add(new Down(it)));
+    out.addAll(
+        end(
+            "it lost its lease in a network partition while fast failover was being added or removed"));
     return out;
+  }
+
+  /**
+   * A member that the downing provider has removed may still follow the quorum's rule. It would
+   * renew its lease when the network partition heals, and run entities that have moved.
+   */
+  protected void revokeRemoved(boolean leased, long now, List<FailoverEffect> out) {
+    for (long uid : selector.removedByProvider(this::canRenewLease)) {
+      if (leased) {
+        revoke(brokers.get(uid), brokers.get(node.uid()), now, out);
+      }
+    }
+  }
+
+  private boolean canRenewLease(long uid) {
+    RegisteredBroker broker = brokers.get(uid);
+    return broker != null && !broker.revoked();
   }
 
   /** Time counts against others only under a lease: otherwise this node may be the sick one. */

@@ -15,6 +15,7 @@ final class LeaseStatusReporter {
   private long pausedSince;
   private boolean pauseReported;
   private String reportedFallback = "";
+  private boolean reportedInactive;
 
   LeaseStatusReporter(int brokerId, long now) {
     this.brokerId = brokerId;
@@ -37,6 +38,24 @@ final class LeaseStatusReporter {
               + " voters run and are reached from here";
       out.add(new Report(true, message.formatted(brokerId)));
     }
+  }
+
+  void rule(DowningRule rule, ClusterMembershipView cluster, List<FailoverEffect> out) {
+    boolean inactive = rule != DowningRule.QUORUM;
+    if (inactive && !reportedInactive) {
+      List<String> plain =
+          cluster.others().stream()
+              .filter(it -> cluster.plain().containsKey(it.uid()))
+              .map(OtherMember::address)
+              .toList();
+      String message =
+          "Fast failover is inactive on node %s, because the members %s do not include entity-failover.conf. The application's downing provider decides until all members do";
+      out.add(new Report(false, message.formatted(brokerId, plain)));
+    } else if (!inactive && reportedInactive) {
+      String message = "Fast failover is active on node %s, because all members have it now";
+      out.add(new Report(false, message.formatted(brokerId)));
+    }
+    reportedInactive = inactive;
   }
 
   void fallback(KeepMajorityFallback fallback, long now, List<FailoverEffect> out) {

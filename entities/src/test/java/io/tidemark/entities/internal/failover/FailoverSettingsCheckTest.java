@@ -1,19 +1,28 @@
 package io.tidemark.entities.internal.failover;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 
 import akka.actor.ActorSystem;
 import akka.actor.Deployer;
 import akka.actor.ReflectiveDynamicAccess;
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class FailoverSettingsCheckTest {
+  private static Config config(String settings) {
+    return ConfigFactory.load(
+        ConfigFactory.parseString("include \"entity-failover\"\n" + settings));
+  }
+
   private static List<String> warnings(String settings) {
-    var config =
-        ConfigFactory.load(ConfigFactory.parseString("include \"entity-failover\"\n" + settings));
+    Config config = config(settings);
+    FailoverSettingsCheck.check(config);
     ClassLoader classes = FailoverSettingsCheckTest.class.getClassLoader();
     var system = new ActorSystem.Settings(classes, config, "test");
     return FailoverSettingsCheck.warnings(
@@ -25,27 +34,31 @@ class FailoverSettingsCheckTest {
     assertEquals(List.of(), warnings(""));
   }
 
-  @Test
-  void entities_without_large_stacks_or_the_mailbox_cause_warnings() {
-    assertLinesMatch(
-        List.of(".*orders.*two nodes.*", ".*orders.*small stacks.*"),
-        warnings("akka.actor.deployment.\"/sharding/orders/*/*\".dispatcher = mine"));
+  @ParameterizedTest
+  @CsvSource({
+    "akka.cluster.roles = [backend], akka.cluster.roles += tidemark-failover",
+    "akka.cluster.split-brain-resolver.stable-after = 30 s, min-number-of-hand-over-retries = 33",
+    "akka.actor.default-mailbox.mailbox-type = Mine, Remove this setting"
+  })
+  void an_unsafe_setting_is_refused_with_its_remedy(String setting, String remedy) {
+    assertThatThrownBy(() -> FailoverSettingsCheck.check(config(setting)))
+        .hasMessageContaining(remedy);
   }
 
   @Test
-  void a_deployment_that_hides_the_one_of_entities_or_singletons_causes_warnings() {
+  void a_deployment_that_hides_one_of_ours_causes_a_warning() {
     assertLinesMatch(
-        List.of(".*/sharding/orders/\\*/\\* .*two nodes.*", ".*small stacks.*"),
+        List.of(".*/sharding/orders/\\* .*small stacks.*"),
         warnings("akka.actor.deployment.\"/sharding/orders\".dispatcher = mine"));
     assertLinesMatch(
-        List.of(".*singletonManagerjobs.*two nodes.*", ".*small stacks.*"),
-        warnings("akka.actor.deployment.\"/singletonManagerjobs/jobs\".dispatcher = mine"));
+        List.of("The shard coordinator at /sharding/ordersCoordinator/.*"),
+        warnings("akka.actor.deployment.\"/sharding/ordersCoordinator\".dispatcher = mine"));
   }
 
   @Test
   void another_mailbox_for_children_or_another_default_causes_a_warning() {
     assertLinesMatch(
-        List.of("The children at /sharding/.*two nodes.*"),
+        List.of("The actors at /sharding/.*two nodes.*"),
         warnings("akka.actor.deployment.\"/sharding/*/*/*/worker\".mailbox = mine"));
     assertLinesMatch(
         List.of("akka.actor.default-dispatcher.type is Dispatcher, .*"),

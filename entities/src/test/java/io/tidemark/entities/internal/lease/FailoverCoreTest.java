@@ -36,7 +36,7 @@ class FailoverCoreTest {
   /** Node 3 is no voter. */
   private final FailoverCore core =
       new FailoverCore(
-          new FailoverCore.Setup(1, 1, "h:1", SESSION),
+          new FailoverCore.Setup(1, 1, "h:1", SESSION, PATIENCE),
           new SessionLease(),
           new EndedSessions(SESSION),
           new KeepMajorityFallback(1, "h:1", () -> List.of("h:1", "h:2"), 10_000 * MS),
@@ -48,7 +48,7 @@ class FailoverCoreTest {
   private long offset;
 
   private ClusterMembershipView cluster(OtherMember... others) {
-    return new ClusterMembershipView(true, List.of(others), observed);
+    return new ClusterMembershipView(true, List.of(others), observed, Map.of());
   }
 
   private List<String> revocations() {
@@ -135,7 +135,7 @@ class FailoverCoreTest {
     OtherMember fenced = new OtherMember("h:3", 3, true, true, false);
     OtherMember restarted = new OtherMember("h:4", 44, true, true, false);
 
-    assertEquals(Set.of("h:2"), core.ready(List.of(OTHER, fenced, restarted)));
+    assertEquals(Set.of("h:2"), core.ready(cluster(OTHER, fenced, restarted)));
   }
 
   @Test

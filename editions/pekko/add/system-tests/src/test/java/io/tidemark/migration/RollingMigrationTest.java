@@ -90,7 +90,6 @@ class RollingMigrationTest {
   private List<String> withAccounts(List<String> jvm, String prefix, String settings) {
     List<String> all = new ArrayList<>(jvm);
     all.addAll(List.of("-Xmx256m", settings));
-    all.add("-D" + prefix + ".cluster.downing-provider-class=io.tidemark.entities.internal.failover.QuorumDowningProvider");
     all.add("-D" + prefix + ".cluster.sharding.rebalance-interval=1s");
     // A busy machine must not look like a fault.
     all.add("-Dtidemark.controller.session-timeout=10s");

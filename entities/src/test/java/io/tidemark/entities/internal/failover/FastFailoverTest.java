@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class QuorumDowningProviderTest {
+class FastFailoverTest {
   @Test
   void entities_of_a_dead_or_isolated_node_move_to_exactly_one_other_node() {
     try (TidemarkTestKit kit =

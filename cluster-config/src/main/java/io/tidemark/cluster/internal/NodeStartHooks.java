@@ -1,0 +1,47 @@
+package io.tidemark.cluster.internal;
+
+import akka.actor.AbstractExtensionId;
+import akka.actor.ClassicActorSystemProvider;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Lets an optional module start together with the node, without causing a node to start. The module
+ * thus stays inactive in unit tests that load the application's settings.
+ */
+public final class NodeStartHooks implements Extension {
+  private static final AbstractExtensionId<NodeStartHooks> ID =
+      new AbstractExtensionId<>() {
+        @Override
+        public NodeStartHooks createExtension(ExtendedActorSystem system) {
+          return new NodeStartHooks();
+        }
+      };
+
+  private final List<Runnable> hooks = new ArrayList<>();
+  private boolean started;
+
+  public static NodeStartHooks of(ClassicActorSystemProvider system) {
+    return ID.get(system);
+  }
+
+  /**
+   * Runs the hook when the node begins to start, or now if it has. It must not wait for the node.
+   */
+  public synchronized void add(Runnable hook) {
+    if (started) {
+      hook.run();
+    } else {
+      hooks.add(hook);
+    }
+  }
+
+  /** An exception of a hook fails the start. */
+  public synchronized void nodeStarts() {
+    started = true;
+    hooks.forEach(Runnable::run);
+    hooks.clear();
+  }
+}

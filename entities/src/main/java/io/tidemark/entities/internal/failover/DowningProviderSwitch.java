@@ -1,0 +1,75 @@
+package io.tidemark.entities.internal.failover;
+
+import akka.actor.ActorContext;
+import akka.actor.ActorRef;
+import akka.actor.PoisonPill;
+import akka.actor.Props;
+import akka.cluster.Cluster;
+import akka.cluster.DowningProvider;
+import io.tidemark.entities.internal.lease.DowningRule;
+import io.tidemark.internal.text.EscapingLogger;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import scala.Option;
+
+/**
+ * Runs the application's downing provider, usually Akka's split-brain resolver, for as long as the
+ * {@link DowningRule} puts it in charge. It must not compete with the controller quorum at other
+ * times, and Akka cannot pause it. This class therefore stops the actor that Akka has started for
+ * the provider, and starts the same actor as a child of the caller whenever it is needed.
+ */
+final class DowningProviderSwitch {
+  private static final Logger LOG = EscapingLogger.of(DowningProviderSwitch.class);
+  private static final String ORIGINAL = "/system/cluster/core/daemon/downingProvider";
+
+  private final ActorContext context;
+  private final DowningProvider provider;
+  private final EntityLeaseGate gate;
+  private final Duration margin;
+  private @Nullable ActorRef running;
+  private boolean stoppedOriginal;
+
+  DowningProviderSwitch(ActorContext context, Duration stableAfter) {
+    this.context = context;
+    this.provider = Cluster.get(context.system()).downingProvider();
+    this.gate = EntityLeaseGate.of(context.system());
+    // entity-failover.conf sets 1 ms. Akka itself applies any other margin, under every rule.
+    long ownMillis = provider.downRemovalMargin().toMillis();
+    this.margin = ownMillis > 1 ? Duration.ZERO : stableAfter;
+    if (ownMillis > 1) {
+      LOG.warn(
+          "The downing provider {} has a removal margin of {} ms, which delays every failover of"
+              + " entities. Remove your setting akka.cluster.down-removal-margin, and let a custom"
+              + " provider return the value of that setting",
+          provider.getClass().getName(),
+          ownMillis);
+    }
+  }
+
+  void follow(DowningRule rule) {
+    // Once this node has joined, Akka's cluster daemon has certainly created that actor.
+    if (!stoppedOriginal && Cluster.get(context.system()).state().members().nonEmpty()) {
+      stoppedOriginal = true;
+      if (provider.downingActorProps().isDefined()) {
+        context.actorSelection(ORIGINAL).tell(PoisonPill.getInstance(), ActorRef.noSender());
+      }
+    }
+    boolean inCharge = rule != DowningRule.QUORUM;
+    gate.setRemovalMargin(inCharge ? margin : Duration.ZERO);
+    if (inCharge && running == null) {
+      Option<Props> props = provider.downingActorProps();
+      running = context.actorOf(withDispatcher(props.isDefined() ? props.get() : Props.empty()));
+    } else if (!inCharge && running != null) {
+      context.stop(running);
+      running = null;
+    }
+  }
+
+  /** The application must not be able to delay a decision by blocking the default dispatcher. */
+  private static Props withDispatcher(Props props) {
+    return props.deploy().dispatcher().isEmpty()
+        ? props.withDispatcher("akka.actor.internal-dispatcher")
+        : props;
+  }
+}

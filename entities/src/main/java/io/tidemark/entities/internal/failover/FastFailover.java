@@ -1,0 +1,60 @@
+package io.tidemark.entities.internal.failover;
+
+import akka.Done;
+import akka.actor.AbstractExtensionId;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import akka.actor.Props;
+import akka.stream.SystemMaterializer;
+import com.typesafe.config.Config;
+import io.tidemark.cluster.internal.NodeStartHooks;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.text.EscapingLogger;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+
+/**
+ * Starts fast failover together with the node. {@code entity-failover.conf} lists this class as a
+ * library extension.
+ *
+ * <p>It is not a downing provider, because Akka refuses a joining node whose provider differs from
+ * the cluster's, which would rule out a rolling deployment. The application keeps its provider, and
+ * members recognize each other's fast failover by a cluster role.
+ */
+public final class FastFailover extends AbstractExtensionId<FastFailover.Started> {
+  private static final Logger LOG = EscapingLogger.of(FastFailover.class);
+
+  /** The extension has no operations. */
+  public record Started() implements Extension {}
+
+  @Override
+  public Started createExtension(ExtendedActorSystem system) {
+    NodeStartHooks.of(system).add(() -> start(system));
+    return new Started();
+  }
+
+  private static void start(ExtendedActorSystem system) {
+    Config config = system.settings().config();
+    FailoverSettingsCheck.check(config);
+    FailoverSettingsCheck.warnings(config, system.provider().deployer()).forEach(LOG::warn);
+    EntityLeaseGate gate = EntityLeaseGate.of(system);
+    gate.enable();
+    // Akka lets a node leave when its handover takes too long, with entities that still work.
+    CoordinatedShutdown.get(system)
+        .addTask(
+            FailoverSettingsCheck.END_OF_LEASE,
+            "stop-entities",
+            () -> {
+              gate.end();
+              return CompletableFuture.completedFuture(Done.getInstance());
+            });
+    // Akka keeps the result of the first call, which must not be an entity's: see
+    // InheritedDispatcher.
+    SystemMaterializer.get(system).materializer().executionContext();
+    system.systemActorOf(
+        Props.create(FailoverActor.class, FailoverActor::new)
+            .withDispatcher(Node.CONTROL_DISPATCHER),
+        "tidemark-failover");
+  }
+}

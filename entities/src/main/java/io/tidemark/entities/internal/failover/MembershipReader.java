@@ -1,0 +1,72 @@
+package io.tidemark.entities.internal.failover;
+
+import static io.tidemark.entities.internal.failover.EntityLeaseGate.hostPort;
+
+import akka.cluster.Cluster;
+import akka.cluster.ClusterEvent.CurrentClusterState;
+import akka.cluster.Member;
+import akka.cluster.MemberStatus;
+import akka.cluster.Reachability;
+import io.tidemark.entities.internal.lease.ClusterMembershipView;
+import io.tidemark.entities.internal.lease.ClusterMembershipView.PlainStatus;
+import io.tidemark.entities.internal.lease.OtherMember;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import scala.jdk.javaapi.CollectionConverters;
+
+/** Translates Akka's cluster state into the view that the failover core works with. */
+record MembershipReader(Cluster cluster) {
+  ClusterMembershipView read() {
+    CurrentClusterState state = cluster.state();
+    Map<Long, PlainStatus> plain = new HashMap<>();
+    for (Member member : state.getMembers()) {
+      if (!member.hasRole(FailoverSettingsCheck.ROLE)) {
+        plain.put(member.uniqueAddress().longUid(), plainStatus(member.status()));
+      }
+    }
+    boolean up = cluster.selfMember().status() == MemberStatus.up();
+    return new ClusterMembershipView(up, others(state), observations(), plain);
+  }
+
+  private static PlainStatus plainStatus(MemberStatus status) {
+    if (status == MemberStatus.joining() || status == MemberStatus.weaklyUp()) {
+      return PlainStatus.JOINING;
+    }
+    return status == MemberStatus.exiting() || status == MemberStatus.down()
+        ? PlainStatus.EXITING
+        : PlainStatus.UP;
+  }
+
+  private List<OtherMember> others(CurrentClusterState state) {
+    Set<Member> unreachable = state.getUnreachable();
+    List<OtherMember> others = new ArrayList<>();
+    for (Member member : state.getMembers()) {
+      if (!member.uniqueAddress().equals(cluster.selfUniqueAddress())) {
+        others.add(
+            new OtherMember(
+                hostPort(member.address()),
+                member.uniqueAddress().longUid(),
+                !unreachable.contains(member) && member.status() != MemberStatus.down(),
+                member.status() == MemberStatus.up(),
+                member.upNumber() < cluster.selfMember().upNumber()));
+      }
+    }
+    return others;
+  }
+
+  private Set<ClusterMembershipView.Observation> observations() {
+    Set<ClusterMembershipView.Observation> unreachable = new HashSet<>();
+    for (Reachability.Record it :
+        CollectionConverters.asJava(cluster.readView().reachability().records())) {
+      if (!it.status().equals(Reachability.Reachable$.MODULE$)) {
+        unreachable.add(
+            new ClusterMembershipView.Observation(it.observer().longUid(), it.subject().longUid()));
+      }
+    }
+    return unreachable;
+  }
+}

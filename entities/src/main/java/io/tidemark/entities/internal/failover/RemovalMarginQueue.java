@@ -1,0 +1,57 @@
+package io.tidemark.entities.internal.failover;
+
+import akka.actor.ActorRef;
+import akka.actor.ActorSystem;
+import akka.actor.DeadLetterSuppression;
+import akka.actor.NoSerializationVerificationNeeded;
+import akka.actor.Terminated;
+import akka.cluster.Cluster;
+import akka.cluster.ClusterEvent.MemberRemoved;
+import akka.dispatch.Envelope;
+import akka.dispatch.UnboundedDequeBasedMailbox;
+import java.time.Duration;
+
+/**
+ * Delays the news that another member was removed, for a shard coordinator or a singleton manager.
+ *
+ * <p>After the split-brain resolver has removed a member, Akka waits for a <em>removal margin</em>
+ * before it starts that member's entities elsewhere, so that the member has time to shut down. With
+ * leases the margin is unnecessary, but Akka's actors read it only once. {@code
+ * entity-failover.conf} therefore sets it to 1 ms, and this queue supplies the margin whenever the
+ * application's downing provider is in charge.
+ */
+@SuppressWarnings("serial") // A queue is never serialized.
+class RemovalMarginQueue extends UnboundedDequeBasedMailbox.MessageQueue {
+  private record Delayed(Envelope envelope)
+      implements DeadLetterSuppression, NoSerializationVerificationNeeded {}
+
+  private final ActorSystem system;
+  private final EntityLeaseGate gate;
+
+  RemovalMarginQueue(ActorSystem system) {
+    this.system = system;
+    this.gate = EntityLeaseGate.of(system);
+  }
+
+  @Override
+  public void enqueue(ActorRef receiver, Envelope envelope) {
+    Duration margin = gate.removalMargin();
+    if (envelope.message() instanceof Delayed delayed) {
+      super.enqueue(receiver, delayed.envelope());
+    } else if (!margin.isZero() && isRemovalOfOther(envelope.message())) {
+      system
+          .scheduler()
+          .scheduleOnce(
+              margin, receiver, new Delayed(envelope), system.dispatcher(), ActorRef.noSender());
+    } else {
+      super.enqueue(receiver, envelope);
+    }
+  }
+
+  private boolean isRemovalOfOther(Object message) {
+    if (message instanceof MemberRemoved removed) {
+      return !removed.member().uniqueAddress().equals(Cluster.get(system).selfUniqueAddress());
+    }
+    return message instanceof Terminated region && region.getAddressTerminated();
+  }
+}

@@ -1,0 +1,79 @@
+package io.tidemark.entities.internal.lease;
+
+import io.tidemark.entities.internal.lease.ClusterMembershipView.PlainStatus;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Chooses a node's {@link DowningRule} while a rolling deployment adds or removes fast failover.
+ * This is a pure core; times are monotonic nanoseconds.
+ *
+ * <p>The controller quorum and the split-brain resolver can choose different sides of a network
+ * partition. If each side followed the rule that favours it, both would run all entities. Members
+ * cannot switch at the same instant, so they pass through a rule that is compatible with both.
+ *
+ * <p>Invariant: no member follows {@code QUORUM} while another follows {@code PROVIDER}. This comes
+ * from Akka's gossip convergence: a plain member is up only after all members have seen it join,
+ * and is removed only after all have seen it exit or be downed.
+ */
+final class DowningRuleSelector {
+  private final long stableAfterNanos;
+  private final MemberConditionTimer unreachable = new MemberConditionTimer();
+  private final Set<Long> removedByProvider = new HashSet<>();
+  private Set<Long> lastUnreachable = Set.of();
+  private DowningRule rule = DowningRule.QUORUM;
+  private long unsettledAt;
+
+  /**
+   * @param stableAfterNanos the resolver's {@code stable-after}, which is also the removal margin
+   */
+  DowningRuleSelector(long stableAfterNanos) {
+    this.stableAfterNanos = stableAfterNanos;
+  }
+
+  DowningRule rule() {
+    return rule;
+  }
+
+  void timePassed(ClusterMembershipView cluster, long now) {
+    if (rule == DowningRule.QUORUM && cluster.plain().isEmpty()) {
+      return;
+    }
+    Set<Long> missing = cluster.uids(it -> !it.reachable());
+    // The provider finishes what it has begun, including the margin after a removal.
+    if (!cluster.plain().isEmpty() || !missing.isEmpty()) {
+      unsettledAt = now;
+    }
+    if (cluster.plain().containsValue(PlainStatus.UP)) {
+      rule = DowningRule.PROVIDER;
+    } else {
+      rule = now - unsettledAt <= stableAfterNanos ? DowningRule.TRANSITION : DowningRule.QUORUM;
+    }
+    unreachable.holdsFor(rule == DowningRule.TRANSITION ? missing : Set.of(), now);
+    // A node that was downed itself sees all members disappear.
+    if (cluster.up()) {
+      removedByProvider.addAll(lastUnreachable);
+      removedByProvider.removeAll(cluster.uids(it -> true));
+    }
+    lastUnreachable = cluster.uids(it -> !it.reachable() && !cluster.plain().containsKey(it.uid()));
+  }
+
+  /**
+   * Returns whether the provider will soon resolve a network partition during a transition. A node
+   * without a lease must not wait for that, because the other side may follow the quorum.
+   */
+  boolean isDecisionNear(ClusterMembershipView cluster) {
+    return cluster.others().stream()
+        .anyMatch(it -> unreachable.hasLasted(it, stableAfterNanos / 2));
+  }
+
+  /**
+   * Returns the uids of the members that the provider has removed, and forgets those whose lease
+   * needs no revocation.
+   */
+  Set<Long> removedByProvider(Predicate<Long> needsRevocation) {
+    removedByProvider.removeIf(needsRevocation.negate());
+    return Set.copyOf(removedByProvider);
+  }
+}

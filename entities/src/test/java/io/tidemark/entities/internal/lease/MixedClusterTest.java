@@ -1,0 +1,111 @@
+package io.tidemark.entities.internal.lease;
+
+import static io.tidemark.entities.internal.lease.MixedClusterModel.SECOND;
+import static io.tidemark.entities.internal.lease.MixedClusterModel.SESSION;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidemark.entities.internal.lease.ClusterMembershipView.PlainStatus;
+import io.tidemark.entities.internal.lease.MixedClusterModel.Phase;
+import io.tidemark.entities.internal.lease.MixedClusterModel.Scenario;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class MixedClusterTest {
+  enum Mutant {
+    NONE,
+    IGNORES_PLAIN_MEMBERS,
+    SKIPS_THE_TRANSITION,
+    NEVER_CONCEDES,
+    REMOVED_MEMBER_KEEPS_ITS_LEASE
+  }
+
+  @Test
+  void no_entity_runs_twice_whatever_the_sides_of_a_partition_know_about_a_plain_member() {
+    for (Scenario scenario : scenarios()) {
+      MixedClusterModel model = new MixedClusterModel(scenario, it -> core(it, Mutant.NONE));
+
+      assertThat(model.runsTwice()).as("%s", scenario).isFalse();
+      if (scenario.providerAgrees() && 2 * scenario.withQuorum() > scenario.nodes()) {
+        assertThat(model.hasTakenOver(1)).as("%s", scenario).isTrue();
+      } else if (scenario.quorumSees() == Phase.UP
+          && scenario.othersSee() == Phase.UP
+          && scenario.plainWithQuorum() == scenario.providerAgrees()) {
+        assertThat(model.hasTakenOver(scenario.providerAgrees() ? 1 : scenario.nodes()))
+            .as("%s", scenario)
+            .isTrue();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  void each_rule_is_necessary(Mutant mutant) {
+    assertThat(scenarios())
+        .anyMatch(scenario -> new MixedClusterModel(scenario, it -> core(it, mutant)).runsTwice());
+  }
+
+  @Test
+  void the_quorum_decides_only_when_the_margin_of_the_last_plain_member_has_passed() {
+    DowningRuleSelector selector = new DowningRuleSelector(20 * SECOND);
+    var plain = List.of(new OtherMember("h:2", 2, true, true, false));
+    var alone = new ClusterMembershipView(true, List.of(), Set.of(), Map.of());
+    selector.timePassed(
+        new ClusterMembershipView(true, plain, Set.of(), Map.of(2L, PlainStatus.UP)), 0);
+    assertThat(selector.rule()).isEqualTo(DowningRule.PROVIDER);
+
+    selector.timePassed(alone, 20 * SECOND);
+    assertThat(selector.rule()).isEqualTo(DowningRule.TRANSITION);
+    selector.timePassed(alone, 21 * SECOND);
+    assertThat(selector.rule()).isEqualTo(DowningRule.QUORUM);
+  }
+
+  /** The controller's side is the majority, exactly half, or the minority. */
+  private static List<Scenario> scenarios() {
+    List<Scenario> all = new ArrayList<>();
+    for (int nodes = 3; nodes <= 5; nodes++) {
+      for (Phase one : Phase.values()) {
+        for (Phase other : Phase.values()) {
+          for (int flags = 0; flags < 4 && Math.abs(one.compareTo(other)) <= 1; flags++) {
+            all.add(new Scenario(nodes, 2, one, other, flags < 2, flags % 2 == 0));
+          }
+        }
+      }
+    }
+    return all;
+  }
+
+  private static FailoverCore core(FailoverCore.Setup node, Mutant mutant) {
+    var fallback =
+        new KeepMajorityFallback(
+            node.uid(), node.address(), () -> List.of("h:1", "h:2", "h:3"), 4 * SECOND);
+    return new FailoverCore(node, new SessionLease(), new EndedSessions(SESSION), fallback, 0) {
+      @Override
+      public List<FailoverEffect> timePassed(ClusterMembershipView view, long now) {
+        Map<Long, PlainStatus> plain = new HashMap<>(view.plain());
+        if (mutant == Mutant.IGNORES_PLAIN_MEMBERS) {
+          plain.clear();
+        } else if (mutant == Mutant.SKIPS_THE_TRANSITION) {
+          plain.replaceAll((uid, status) -> PlainStatus.UP);
+        }
+        return super.timePassed(
+            new ClusterMembershipView(view.up(), view.others(), view.unreachable(), plain), now);
+      }
+
+      @Override
+      protected List<FailoverEffect> concede(ClusterMembershipView cluster) {
+        return mutant == Mutant.NEVER_CONCEDES ? List.of() : super.concede(cluster);
+      }
+
+      @Override
+      protected void revokeRemoved(boolean leased, long now, List<FailoverEffect> out) {
+        super.revokeRemoved(leased && mutant != Mutant.REMOVED_MEMBER_KEEPS_ITS_LEASE, now, out);
+      }
+    };
+  }
+}
