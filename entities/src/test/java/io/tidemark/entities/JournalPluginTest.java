@@ -105,6 +105,15 @@ class JournalPluginTest {
   }
 
   @Test
+  void many_more_entities_than_recovery_permits_recover_at_once() {
+    Supplier<List<Notebook>> crowd =
+        () -> IntStream.range(0, 400).mapToObj(it -> Notebook.of("crowd-" + it)).toList();
+    crowd.get().stream().map(it -> it.writeAsync("event")).toList().forEach(SharedNode::result);
+
+    crowd.get().forEach(it -> assertEquals(List.of("event"), it.recovered()));
+  }
+
+  @Test
   void each_plugin_id_has_its_own_data_and_adapters() {
     Notebook.of("both").write("a").save("A").write(1L);
     result(states("tidemark.entities").upsertObject("both", 1, "state", ""));
