@@ -157,8 +157,11 @@ class SourcesTest {
             // Classic actors, which FatalFailureMonitor watches.
             "internal.supervision.FatalFailureMonitor",
             "entities.internal.journal.RecoveryPermitsMailbox",
+            "entities.internal.failover.FastFailover",
             "internal.log.actor.LogRecoveryPermits",
             "management.internal.monitor.NodeReportServer",
+            // The downing provider's actor restarts, as it does under Akka's own supervision.
+            "entities.internal.failover.DowningProviderSwitch",
             // It lives for one call.
             "migration.internal.journal.PersistencePluginClient"),
         namesOf(inNodes(spawns + "(?![^;(]*ActorFailurePolicy\\.\\w+\\s*\\.supervise)")));

@@ -45,7 +45,7 @@ class RollingFailoverTest {
         """
         <configuration>
           <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
-            <encoder><pattern>%d %level %msg%n</pattern></encoder>
+            <encoder><pattern>%relative %level %msg%n</pattern></encoder>
           </appender>
           <root level="INFO"><appender-ref ref="out"/></root>
         </configuration>

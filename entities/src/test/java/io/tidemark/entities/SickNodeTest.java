@@ -73,6 +73,8 @@ class SickNodeTest {
     long first = uidOf(kit.node(oldest));
     // A daemon process reads its state from most nodes.
     nodesOf(kit).forEach(it -> DistributedData.get(it).replicator());
+    // So does a shard coordinator, and a node answers only once it hosts some entity type.
+    nodesOf(kit).forEach(Counters::host);
     workers.host(kit.node(oldest));
     workers.awaitAllKinds(first, true);
     nodesOf(kit).stream().filter(it -> uidOf(it) != first).forEach(workers::host);

@@ -109,9 +109,13 @@ public final class EntityLeaseGate implements Extension {
     }
   }
 
-  /** Returns whether entities can run on that node, which may be this one. */
+  /** Returns whether that node, which may be this one, should get shards. */
   boolean isReady(Address node) {
-    return !enabled || node.hasLocalScope() ? isOpen() : readyOthers.contains(hostPort(node));
+    if (node.hasLocalScope()) {
+      // While a cluster starts, no node is a better choice, and a refused region logs warnings.
+      return isOpen() || readyOthers.isEmpty();
+    }
+    return !enabled || readyOthers.contains(hostPort(node));
   }
 
   void othersAreReady(Set<String> addresses) {
