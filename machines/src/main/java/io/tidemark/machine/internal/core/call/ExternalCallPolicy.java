@@ -50,8 +50,9 @@ public record ExternalCallPolicy(
         Stream.concat(nonRetryable.stream(), Stream.of(exception)).toList());
   }
 
-  public int retryConcurrency() {
-    return Math.max(1, concurrency / 2);
+  /** Retries yield to waiting first attempts, but keep a small share so that they cannot starve. */
+  public int retryConcurrency(boolean firstAttemptsWait) {
+    return Math.max(1, concurrency / (firstAttemptsWait ? 8 : 2));
   }
 
   /** Decides what follows when the attempt with this number fails. */

@@ -79,7 +79,8 @@ public final class ExternalCallAttempts {
      * none may start.
      */
     Attempt takeNext(ExternalCallPolicy policy) {
-      boolean mayRetry = !retries.isEmpty() && runningRetries < policy.retryConcurrency();
+      boolean mayRetry =
+          !retries.isEmpty() && runningRetries < policy.retryConcurrency(!firstAttempts.isEmpty());
       if (running.size() >= policy.concurrency() || (!mayRetry && firstAttempts.isEmpty())) {
         return null;
       }

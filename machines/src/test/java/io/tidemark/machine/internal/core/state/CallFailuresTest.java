@@ -235,7 +235,7 @@ class CallFailuresTest {
   void a_backlog_of_retries_does_not_delay_a_first_attempt() {
     start(TYPE, RetryPolicy.defaults().withTimeout(Duration.ofSeconds(10)));
     send("", "mute", 600);
-    leaders.pass(200_000);
+    leaders.pass(115_000);
 
     send("", "healthy", 1);
 
