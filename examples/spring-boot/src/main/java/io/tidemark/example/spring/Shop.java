@@ -23,16 +23,6 @@ public class Shop {
     SpringApplication.run(Shop.class, args);
   }
 
-  /** Spring closes this bean after the last request, and after all beans that depend on it. */
-  record Actors(ActorSystem<Void> system) implements AutoCloseable {
-    /** Waits, because the JVM ends when Spring is done, and the node hands its partitions over. */
-    @Override
-    public void close() {
-      system.terminate();
-      system.getWhenTerminated().toCompletableFuture().join();
-    }
-  }
-
   @Bean
   Actors actors() {
     return new Actors(ActorSystem.create(Behaviors.empty(), "shop"));
