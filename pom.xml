@@ -746,6 +746,20 @@
         <module>examples/${example}</module>
       </modules>
     </profile>
+    <!-- akka -->
+    <profile>
+      <!-- Lets system-tests/hosts/run resolve the class path of a host without installed modules. -->
+      <id>host</id>
+      <activation>
+        <property>
+          <name>tidemark.host</name>
+        </property>
+      </activation>
+      <modules>
+        <module>system-tests/hosts/${tidemark.host}</module>
+      </modules>
+    </profile>
+    <!-- /akka -->
     <profile>
       <!-- Only the tests that a plain build leaves out. -->
       <id>long</id>

@@ -82,3 +82,26 @@ jobs:
           cache: maven
       - run: bin/tidemark demo
       - run: mvn -B verify
+
+  # A node writes, restarts and reads on the systems that are supported for development.
+  other-systems:
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: mvn -B compile -pl entities -am -Dmaven.test.skip
+      - run: system-tests/hosts/run plain

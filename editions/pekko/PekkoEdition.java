@@ -26,8 +26,9 @@ import java.util.regex.Pattern;
 public final class PekkoEdition {
   private static final String HOME = "editions/pekko";
 
+  /** The tests in the directories "hosts" use the versions of Play and Jackson that fit Akka. */
   private static final Set<String> SKIPPED =
-      Set.of(".ci", ".git", ".github", ".idea", ".settings", "target", "editions");
+      Set.of(".ci", ".git", ".github", ".idea", ".settings", "target", "editions", "hosts");
 
   /** These describe Akka, or are data that Akka wrote. */
   private static final Pattern KEPT =

@@ -1,0 +1,71 @@
+package io.tidemark.hosts;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.tidemark.cluster.internal.FreePorts;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Runs a small program inside other frameworks and JVMs. The script {@code hosts/run} has the
+ * steps.
+ */
+@Tag("long")
+@Tag("share-14")
+class HostsTest {
+  @TempDir private Path directory;
+
+  @ParameterizedTest
+  @CsvSource({
+    "plain, 2.13",
+    "buildpack, 2.13",
+    "unusual-defaults, 2.13",
+    "play, 2.14",
+    "spring-boot, 2.19"
+  })
+  void a_node_writes_restarts_and_reads(String host, String jackson) throws Exception {
+    assertThat(run(host)).contains("with Jackson " + jackson);
+  }
+
+  @Test
+  void a_node_writes_restarts_and_reads_with_a_jdk_for_windows() throws Exception {
+    assumeTrue(
+        isInstalled("wine")
+            && (isInstalled("micromamba") || System.getenv("WINDOWS_JAVA_HOME") != null),
+        "it needs Wine, and micromamba or WINDOWS_JAVA_HOME");
+
+    assertThat(run("wine")).contains("passed on Windows");
+  }
+
+  private String run(String host) throws Exception {
+    Path log = directory.resolve("log");
+    ProcessBuilder script = new ProcessBuilder("hosts/run", host);
+    script.environment().put("GUEST_PORT", FreePorts.find(1).get(0).toString());
+    Process process = script.redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    try {
+      boolean passed = process.waitFor(10, TimeUnit.MINUTES) && process.exitValue() == 0;
+      String output = new String(Files.readAllBytes(log), UTF_8);
+      System.out.print(output);
+      assertThat(passed).as(output).isTrue();
+      return output;
+    } finally {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
+      process.destroyForcibly();
+    }
+  }
+
+  private static boolean isInstalled(String program) {
+    return Stream.of(System.getenv("PATH").split(File.pathSeparator))
+        .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
+  }
+}
