@@ -106,11 +106,12 @@ public final class JoinGuardMailbox
 
     private CompletionStage<Boolean> ask(String joiner, ClusterIdentityCheck own) {
       return Patterns.ask(system.actorSelection(joiner), new Identify(own.self().encode()), ANSWER)
-          .thenApply(
+          .thenApplyAsync(
               reply ->
                   reply instanceof byte[] peer
                       ? accepts(own, peer, false)
-                      : reply instanceof ActorIdentity);
+                      : reply instanceof ActorIdentity,
+              Runnable::run);
     }
 
     void answer(byte[] member, ActorRef replyTo) {

@@ -69,9 +69,10 @@ final class ControlledShutdown {
     CompletableFuture<Outcome> end = new CompletableFuture<>();
     AskPattern.<NodeActor.Command, BrokerActor.Left>ask(
             node, NodeActor.Leave::new, timeout, system.scheduler())
-        .whenComplete(
+        .whenCompleteAsync(
             (left, failure) ->
-                end.complete(failure == null ? Outcome.HANDED_OVER : Outcome.UNANSWERED));
+                end.complete(failure == null ? Outcome.HANDED_OVER : Outcome.UNANSWERED),
+            Runnable::run);
     Cancellable polling =
         system
             .scheduler()

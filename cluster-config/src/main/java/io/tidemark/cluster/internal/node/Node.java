@@ -226,11 +226,12 @@ public final class Node implements Extension {
         security.authorization() ? registered : CompletableFuture.completedFuture(null));
     system
         .getWhenTerminated()
-        .thenRun(
+        .thenRunAsync(
             () ->
                 ready.completeExceptionally(
                     new IllegalStateException(
-                        "Node %s has ended before it was ready".formatted(settings.brokerId()))));
+                        "Node %s has ended before it was ready".formatted(settings.brokerId()))),
+            Runnable::run);
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeClusterShutdown(),

@@ -52,7 +52,7 @@ final class SlowLifecycleLogger {
     this.failureMonitor = FatalFailureMonitor.get(system);
     this.brokerId = brokerId;
     this.initialDelay = initialDelay;
-    system.getWhenTerminated().thenRun(terminated::countDown);
+    system.getWhenTerminated().thenRunAsync(terminated::countDown, Runnable::run);
     CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
     PHASES.forEach((phase, what) -> shutdown.addTask(phase, "tidemark-log", () -> stopping(what)));
     follow("starting", () -> isStopping.get() ? null : start.get());

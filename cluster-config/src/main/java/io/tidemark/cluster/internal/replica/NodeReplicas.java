@@ -175,7 +175,7 @@ public final class NodeReplicas {
             archive == null ? null : archive.store(),
             system.settings().config(),
             system.classicSystem().dispatchers().lookup("tidemark.read-ahead-dispatcher"));
-    system.getWhenTerminated().thenRun(stores::close);
+    system.getWhenTerminated().thenRunAsync(stores::close, Runnable::run);
     BackupActor.Setup backups =
         new BackupActor.Setup(settings.backup(), stores, peers, metadataCache.process());
     PartitionReplica.NodeContext replicas =

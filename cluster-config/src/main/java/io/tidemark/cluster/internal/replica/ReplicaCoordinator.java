@@ -41,13 +41,14 @@ final class ReplicaCoordinator {
     return poll(
         registered ->
             Patterns.ask(region, ShardRegion.getCurrentRegionsInstance(), TIMEOUT)
-                .thenAccept(
+                .thenAcceptAsync(
                     reply -> {
                       if (reply instanceof ShardRegion.CurrentRegions current
                           && current.getRegions().contains(cluster.selfAddress())) {
                         registered.complete(Done.getInstance());
                       }
-                    }));
+                    },
+                    Runnable::run));
   }
 
   /**

@@ -125,7 +125,7 @@ final class NodeReportServer extends AbstractActor {
   private static CompletionStage<Long> fetch(
       ActorSelection server, long report, ByteArrayOutputStream bytes) {
     return Patterns.ask(server, new Read(report, bytes.size()), ANSWER)
-        .thenCompose(
+        .thenComposeAsync(
             answer -> {
               Part part = (Part) answer;
               bytes.writeBytes(part.bytes());
@@ -133,7 +133,8 @@ final class NodeReportServer extends AbstractActor {
               return bytes.size() < part.totalBytes()
                   ? fetch(server, part.report(), bytes)
                   : CompletableFuture.completedFuture(Math.abs(ahead) < CLOCK_ERROR_MS ? 0 : ahead);
-            });
+            },
+            Runnable::run);
   }
 
   private static byte[] encode(NodeReport report) {

@@ -51,7 +51,7 @@ final class ReplicaProbe {
             brokers.at(address),
             replyTo -> new BrokerMessage.DescribeReplica(partition, Adapter.toTyped(replyTo)),
             TIMEOUT)
-        .thenApply(Described.class::cast)
+        .thenApplyAsync(Described.class::cast, Runnable::run)
         .toCompletableFuture();
   }
 }

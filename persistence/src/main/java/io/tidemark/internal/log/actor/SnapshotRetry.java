@@ -31,10 +31,11 @@ final class SnapshotRetry {
                 .snapshotStoreFor(snapshotStore, ConfigFactory.empty()),
             new SaveSnapshot(metadata, state),
             REPLY_TIMEOUT)
-        .thenCompose(
+        .thenComposeAsync(
             answer ->
                 answer instanceof SaveSnapshotFailure failure
                     ? CompletableFuture.failedFuture(failure.cause())
-                    : CompletableFuture.completedFuture(answer));
+                    : CompletableFuture.completedFuture(answer),
+            Runnable::run);
   }
 }
