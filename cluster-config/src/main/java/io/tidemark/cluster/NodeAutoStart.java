@@ -3,8 +3,10 @@ package io.tidemark.cluster;
 import akka.actor.AbstractExtensionId;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
+import akka.cluster.Cluster;
 import io.tidemark.cluster.internal.AutoStartPolicy;
 import io.tidemark.internal.text.EscapingLogger;
+import org.slf4j.Logger;
 
 /**
  * Starts the node while its actor system is being created. {@code tidemark-node.conf} lists this
@@ -14,14 +16,33 @@ import io.tidemark.internal.text.EscapingLogger;
  * here, so the start cannot wait for the first use.
  */
 final class NodeAutoStart extends AbstractExtensionId<Extension> {
+  private static final Logger LOG = EscapingLogger.of(NodeAutoStart.class);
+
   @Override
   public Extension createExtension(ExtendedActorSystem system) {
     AutoStartPolicy.reasonToSkip(system.settings().config())
-        .ifPresentOrElse(
-            reason ->
-                EscapingLogger.of(NodeAutoStart.class)
-                    .debug("No Tidemark node starts with {}, because {}", system.name(), reason),
-            () -> Tidemark.get(system));
+        .ifPresentOrElse(reason -> reportSkipped(system, reason), () -> Tidemark.get(system));
     return new Extension() {};
+  }
+
+  /** A system that joins other members is probably no unit test, and they expect a node on it. */
+  private static void reportSkipped(ExtendedActorSystem system, String reason) {
+    LOG.debug("No Tidemark node starts with {}, because {}", system.name(), reason);
+    if (AutoStartPolicy.decidesForMember(system.settings().config())) {
+      Cluster cluster = Cluster.get(system);
+      Runnable warnUnlessAlone =
+          () -> {
+            if (cluster.state().members().size() > 1) {
+              LOG.warn(
+                  "{} has joined other members, but was taken for a unit test, because {}. Until its"
+                      + " first use of Tidemark it runs no node, so the cluster may be unavailable"
+                      + " and fast failover cannot stop its entities. Set tidemark.auto-start = on,"
+                      + " or off if no member needs Tidemark",
+                  cluster.selfAddress(),
+                  reason);
+            }
+          };
+      cluster.registerOnMemberUp(warnUnlessAlone);
+    }
   }
 }

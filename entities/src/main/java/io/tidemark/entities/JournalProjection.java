@@ -5,12 +5,14 @@ import akka.NotUsed;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.Behavior;
 import akka.cluster.typed.ClusterSingleton;
+import akka.cluster.typed.ClusterSingletonSettings;
 import akka.cluster.typed.SingletonActor;
 import akka.persistence.query.Offset;
 import akka.persistence.query.typed.EventEnvelope;
 import akka.stream.KillSwitches;
 import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.Source;
+import io.tidemark.cluster.internal.HostSettingsCheck;
 import io.tidemark.cluster.internal.journal.JournalRecord.State;
 import io.tidemark.cluster.internal.journal.JournalTopic;
 import io.tidemark.cluster.internal.journal.SerializedPayload;
@@ -135,10 +137,15 @@ public final class JournalProjection {
               .formatted(unique));
     }
     Behavior<Object> singleton = ReaderRestarter.inActor(slot.streams());
+    // Without the role, the singleton would belong to the oldest member, which may have no
+    // Tidemark.
+    ClusterSingletonSettings onNodes =
+        ClusterSingletonSettings.create(journal.stores().system()).withRole(HostSettingsCheck.ROLE);
     ClusterSingleton.get(journal.stores().system())
         .init(
             SingletonActor.of(
                     ActorFailurePolicy.RESTART.supervise(singleton), ENTITY_TYPE + "-" + unique)
+                .withSettings(onNodes)
                 .withStopMessage("stop"));
     return projection;
   }

@@ -6,22 +6,30 @@ import static io.tidemark.embedding.HostApplication.node;
 import static io.tidemark.embedding.HostApplication.result;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import akka.Done;
+import akka.actor.ActorRef;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Props;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
 import akka.cluster.Cluster;
 import akka.pattern.Patterns;
 import akka.persistence.AbstractPersistentActor;
+import akka.persistence.SaveSnapshotSuccess;
+import akka.persistence.SnapshotOffer;
+import akka.testkit.TestKit;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import com.typesafe.config.Config;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.entities.JournalProjection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,7 +56,7 @@ class EmbeddedNodeTest {
   private static final class Diary extends AbstractPersistentActor {
     @Override
     public String persistenceId() {
-      return "diary";
+      return "Diary|anna";
     }
 
     @Override
@@ -64,6 +72,47 @@ class EmbeddedNodeTest {
     }
   }
 
+  /** Chooses the replicated journal itself, and replies with the snapshot that it has recovered. */
+  private static final class Album extends AbstractPersistentActor {
+    private Object recovered = "nothing";
+    private ActorRef caller;
+
+    @Override
+    public String persistenceId() {
+      return "album";
+    }
+
+    @Override
+    public String journalPluginId() {
+      return "tidemark.entities.journal";
+    }
+
+    @Override
+    public Receive createReceiveRecover() {
+      return receiveBuilder().match(SnapshotOffer.class, it -> recovered = it.snapshot()).build();
+    }
+
+    @Override
+    public Receive createReceive() {
+      return receiveBuilder()
+          .match(
+              String.class,
+              picture -> {
+                caller = sender();
+                persist(picture, this::saveSnapshot);
+              })
+          .match(SaveSnapshotSuccess.class, saved -> caller.tell(recovered, self()))
+          .matchAny(failure -> caller.tell(failure, self()))
+          .build();
+    }
+  }
+
+  private static final class ClassicSpec extends TestKit {
+    ClassicSpec(Config config) {
+      super(akka.actor.ActorSystem.create("shop", config));
+    }
+  }
+
   private ActorSystem<Void> start(String settings) {
     ActorSystem<Void> system = HostApplication.start(settings);
     systems.add(system);
@@ -75,10 +124,12 @@ class EmbeddedNodeTest {
   }
 
   private static void assertPersists(ActorSystem<?> system) {
-    var diary =
-        ((ExtendedActorSystem) system.classicSystem())
-            .systemActorOf(Props.create(Diary.class, Diary::new), "diary");
-    assertThat(result(Patterns.ask(diary, "entry", Duration.ofSeconds(90)))).isEqualTo("entry");
+    assertThat(askNew(system, Props.create(Diary.class, Diary::new), "entry")).isEqualTo("entry");
+  }
+
+  private static Object askNew(ActorSystem<?> system, Props props, String message) {
+    var actor = ((ExtendedActorSystem) system.classicSystem()).systemActorOf(props, message);
+    return result(Patterns.ask(actor, message, Duration.ofSeconds(90)));
   }
 
   @AfterEach
@@ -111,6 +162,55 @@ class EmbeddedNodeTest {
   }
 
   @Test
+  void a_subclass_of_the_classic_test_kit_starts_no_node() {
+    systems.add(Adapter.toTyped(new ClassicSpec(config(singleNode())).system()));
+
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "akka.persistence.journal.plugin = akka.persistence.journal.inmem",
+        "akka.actor.serialize-messages = on"
+      })
+  void an_entity_on_the_replicated_journal_finds_its_snapshot_despite_test_settings(String own) {
+    ActorSystem<Void> system = start(singleNode() + own);
+    Cluster.get(system).join(system.address());
+    assertPersists(system);
+    Props album = Props.create(Album.class, Album::new);
+
+    assertThat(askNew(system, album, "first")).isEqualTo("nothing");
+    assertThat(askNew(system, album, "second")).isEqualTo("first");
+  }
+
+  @Test
+  @Tag("long")
+  void a_system_that_was_taken_for_a_unit_test_warns_when_it_joins_others() {
+    var log = new ListAppender<ILoggingEvent>();
+    log.list = new CopyOnWriteArrayList<>();
+    log.start();
+    Logger logger = (Logger) LoggerFactory.getLogger("io.tidemark.cluster.NodeAutoStart");
+    logger.addAppender(log);
+    String own =
+        """
+        akka.persistence.journal.plugin = akka.persistence.journal.inmem
+        akka.coordinated-shutdown.run-by-actor-system-terminate = off
+        """;
+    try {
+      List<Integer> ports = FreePorts.find(2);
+      start(node(0, ports, directory) + own);
+      start(node(1, ports, directory) + own);
+
+      await()
+          .atMost(Duration.ofSeconds(90))
+          .until(() -> log.list.toString().contains("Set tidemark.auto-start = on"));
+    } finally {
+      logger.detachAppender(log);
+    }
+  }
+
+  @Test
   void an_actor_test_kit_starts_no_node() {
     ActorTestKit.create(config(singleNode())).shutdownTestKit();
 
@@ -130,7 +230,8 @@ class EmbeddedNodeTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "akka.cluster.sbr.SplitBrainResolverProvider"})
   @Tag("long")
-  void replicas_run_beside_an_older_member_without_tidemark(String downingProvider) {
+  void replicas_and_projections_run_beside_an_older_member_without_tidemark(
+      String downingProvider) {
     List<Integer> ports = FreePorts.find(2);
     int older = ports.get(0);
     String own =
@@ -142,8 +243,12 @@ class EmbeddedNodeTest {
             .formatted(downingProvider);
     start(member(older, older) + own);
 
-    assertPersists(
-        start(node(0, ports.subList(1, 2), directory) + member(ports.get(1), older) + own));
+    var system = start(node(0, ports.subList(1, 2), directory) + member(ports.get(1), older) + own);
+    var projection =
+        JournalProjection.start(system, "index", "Diary", CompletableFuture::completedFuture);
+
+    assertPersists(system);
+    result(projection.awaitEventsOf("Diary|anna", Duration.ofSeconds(90)));
   }
 
   /** The coordinator keeps the crashed node's shard region for as long as that node is a member. */

@@ -33,20 +33,38 @@ public final class AutoStartPolicy {
     if (!isClustered(config)) {
       return Optional.of("akka.actor.provider is not cluster");
     }
-    if (hasTestJournal(config) || isTestPlugin(config, "akka.persistence.state.plugin")) {
+    if (hasTestJournal(config) || isTestPlugin(config.getString("akka.persistence.state.plugin"))) {
       return Optional.of("the default persistence plugin is one for tests");
     }
     // ActorTestKit leaves no trace in the configuration. Its jar proves nothing either, because
     // Akka Projections brings it into production.
     boolean isTestKit =
-        StackWalker.getInstance()
-            .walk(all -> all.anyMatch(it -> it.getClassName().contains(".actor.testkit.typed.")));
-    return isTestKit ? Optional.of("ActorTestKit has created it") : Optional.empty();
+        StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+            .walk(all -> all.anyMatch(it -> isTestKit(it.getDeclaringClass())));
+    return isTestKit ? Optional.of("a test kit has created it") : Optional.empty();
+  }
+
+  /** A test that extends a test kit creates the system before the kit's own code is called. */
+  private static boolean isTestKit(Class<?> caller) {
+    for (Class<?> type = caller; type != null; type = type.getSuperclass()) {
+      String name = type.getName();
+      if (name.contains(".actor.testkit.typed.")
+          || name.endsWith(".testkit.TestKit")
+          || name.endsWith(".testkit.javadsl.TestKit")) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns whether this is a cluster member whose start is left to this class's judgement. */
+  public static boolean decidesForMember(Config config) {
+    return isClustered(config) && mode(config).equals("auto");
   }
 
   /** Returns whether the default journal is Akka's in-memory journal or PersistenceTestKit's. */
   public static boolean hasTestJournal(Config config) {
-    return isTestPlugin(config, "akka.persistence.journal.plugin");
+    return isTestPlugin(config.getString("akka.persistence.journal.plugin"));
   }
 
   static boolean isClustered(Config config) {
@@ -54,8 +72,8 @@ public final class AutoStartPolicy {
     return provider.equals("cluster") || provider.endsWith(".ClusterActorRefProvider");
   }
 
-  private static boolean isTestPlugin(Config config, String path) {
-    String plugin = config.getString(path);
+  /** Returns whether the persistence plugin with this ID is one of Akka's plugins for tests. */
+  public static boolean isTestPlugin(String plugin) {
     return plugin.equals("akka.persistence.journal.inmem")
         || plugin.startsWith("akka.persistence.testkit.");
   }

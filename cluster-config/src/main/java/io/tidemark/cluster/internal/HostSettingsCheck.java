@@ -1,6 +1,8 @@
 package io.tidemark.cluster.internal;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigValue;
+import com.typesafe.config.ConfigValueType;
 import io.tidemark.internal.journal.files.DirectMemory;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +16,10 @@ public final class HostSettingsCheck {
   /** The cluster role of the members that run a Tidemark node. */
   public static final String ROLE = "tidemark";
 
+  /** The cluster role of the members that have fast failover. */
+  public static final String FAILOVER_ROLE = "tidemark-failover";
+
+  private static final String ROLES = "akka.cluster.roles";
   private static final String JOIN_GUARD = "akka.actor.deployment.\"/cluster/core/daemon\".mailbox";
 
   /** For Akka's socket buffers, and the JDK's copies of Tidemark's heap buffers. */
@@ -38,14 +44,53 @@ public final class HostSettingsCheck {
           "A Tidemark node must be a member of an Akka cluster, but the provider is %s. Set akka.actor.provider = cluster"
               .formatted(config.getString("akka.actor.provider")));
     }
-    List<String> roles = config.getStringList("akka.cluster.roles");
-    if (!roles.contains(ROLE)) {
-      throw new IllegalArgumentException(
-          "This member's roles %s lack the role that Tidemark's replicas run on. Add this line after your own roles: akka.cluster.roles += %s"
-              .formatted(roles, ROLE));
+    requireEntry(config, ROLES, ROLE, "Tidemark's replicas run only on members with this role");
+    if (config.getStringList(ROLES).contains(FAILOVER_ROLE)) {
+      // Fast failover checks its other settings itself, but only if Akka loads it.
+      requireEntry(
+          config,
+          "akka.library-extensions",
+          "io.tidemark.entities.internal.failover.FastFailover",
+          "this member's role promises fast failover, and its entities could otherwise run twice");
     }
+    checkRecordBinding(config);
     AutoStartPolicy.mode(config);
     checkDirectMemory(config, DirectMemory.LIMIT);
+  }
+
+  /**
+   * Checks that the application has not replaced a list to which an include adds an entry.
+   *
+   * @throws IllegalArgumentException with the line or the JVM option that restores the entry
+   */
+  public static void requireEntry(Config config, String path, String entry, String reason) {
+    List<String> entries = config.getStringList(path);
+    if (entries.contains(entry)) {
+      return;
+    }
+    ConfigValue value = config.getValue(path);
+    // Numbered system properties form an object, and override every line of application.conf.
+    String remedy =
+        value.valueType() == ConfigValueType.OBJECT
+            ? "Add this option: -D%s.%s=%s".formatted(path, entries.size(), entry)
+            : "Add this line after your own list (%s): %s += %s"
+                .formatted(value.origin().description(), path, entry);
+    throw new IllegalArgumentException(
+        "%s is %s, but must contain %s, because %s. %s"
+            .formatted(path, entries, entry, reason, remedy));
+  }
+
+  /**
+   * Tidemark binds interfaces, which its records implement. A binding for all records is just as
+   * specific, so Akka would choose arbitrarily. Only Java serialization always comes last.
+   */
+  private static void checkRecordBinding(Config config) {
+    String path = "akka.actor.serialization-bindings.\"java.lang.Record\"";
+    if (config.hasPath(path) && !List.of("none", "java").contains(config.getString(path))) {
+      throw new IllegalArgumentException(
+          "%s = %s also applies to Tidemark's own messages and log entries, which need Tidemark's serializers. Bind an interface that your records implement instead"
+              .formatted(path, config.getString(path)));
+    }
   }
 
   /** Each of Artery's three streams to a peer may hold a direct buffer of a whole frame. */
@@ -71,12 +116,29 @@ public final class HostSettingsCheck {
               + " cluster, restarted nodes cannot start their replicas. Down dead members yourself,"
               + " or enable the split brain resolver");
     }
-    if (!config
-        .getStringList("akka.remote.artery.large-message-destinations")
-        .contains("/system/tidemark-replicas")) {
+    List<String> destinations =
+        config.getStringList("akka.remote.artery.large-message-destinations");
+    if (!destinations.contains("/system/tidemark-replicas")) {
       warnings.add(
           "akka.remote.artery.large-message-destinations lacks Tidemark's paths, so records can"
               + " delay other messages. Add your own paths with += instead of replacing the list");
+    }
+    String largeFrame = "akka.remote.artery.advanced.maximum-large-frame-size";
+    if ("tidemark-node.conf".equals(config.getValue(largeFrame).origin().resource())
+        && destinations.stream().anyMatch(it -> !it.contains("/tidemark-replica"))) {
+      warnings.add(
+          "%s is %s in tidemark-node.conf, so Akka drops larger messages to your own large-message-destinations. Set it yourself, for example to Akka's default of 2 MiB"
+              .formatted(largeFrame, config.getString(largeFrame)));
+    }
+    // Akka shares a replicator among the shard types of a role, and the first one configures it.
+    Config sharding = config.getConfig("akka.cluster.sharding");
+    if (sharding.getString("role").equals(ROLE)
+        && sharding.getBoolean("remember-entities")
+        && sharding.getString("remember-entities-store").equals("ddata")) {
+      warnings.add(
+          "akka.cluster.sharding.role is the role of Tidemark's replicas, whose Distributed Data is"
+              + " not durable, so remembered entities are forgotten when the whole cluster stops."
+              + " At its next full stop, give your shard types a role of their own");
     }
     String version = config.getString("akka.version");
     if (!version.matches(TESTED_VERSIONS)) {

@@ -23,7 +23,8 @@ class HostSettingsCheckTest {
   @ParameterizedTest
   @CsvSource({
     "akka.cluster.downing-provider-class, '\"\"'",
-    "akka.remote.artery.large-message-destinations, [/user/images]",
+    "akka.remote.artery.large-message-destinations, []",
+    "akka.cluster.sharding, '{ role = tidemark, remember-entities = on }'",
     "akka.version, 0.9.1"
   })
   void a_risky_choice_of_the_application_causes_one_warning(String path, String value) {
@@ -31,6 +32,33 @@ class HostSettingsCheckTest {
         .singleElement()
         .asString()
         .startsWith(path);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "akka.cluster.roles.0 = backend, -Dakka.cluster.roles.1=tidemark",
+    "'akka.cluster.roles = [tidemark, tidemark-failover]', akka.library-extensions +=",
+    "akka.actor.serialization-bindings.\"java.lang.Record\" = mine, Bind an interface"
+  })
+  void a_choice_that_breaks_the_node_is_refused_with_its_remedy(String setting, String remedy) {
+    assertThatThrownBy(() -> HostSettingsCheck.check(included(setting)))
+        .hasMessageContaining(remedy);
+  }
+
+  @Test
+  void an_application_with_large_messages_is_warned_until_it_chooses_their_size() {
+    String own =
+        """
+        include required(classpath("tidemark-node.conf"))
+        akka.remote.artery.large-message-destinations += /user/images
+        """;
+    String size = "akka.remote.artery.advanced.maximum-large-frame-size";
+
+    assertThat(HostSettingsCheck.warnings(included(own).resolve()))
+        .singleElement()
+        .asString()
+        .startsWith(size);
+    assertThat(HostSettingsCheck.warnings(included(own + size + " = 2 MiB").resolve())).isEmpty();
   }
 
   @Test

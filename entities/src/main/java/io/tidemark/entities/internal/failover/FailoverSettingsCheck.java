@@ -3,6 +3,7 @@ package io.tidemark.entities.internal.failover;
 import akka.actor.Deploy;
 import akka.actor.Deployer;
 import com.typesafe.config.Config;
+import io.tidemark.cluster.internal.HostSettingsCheck;
 import io.tidemark.cluster.internal.replica.ReplicaSharding;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ final class FailoverSettingsCheck {
   static final String END_OF_LEASE = "tidemark-end-lease";
 
   /** The cluster role of the members that have fast failover. */
-  static final String ROLE = "tidemark-failover";
+  static final String ROLE = HostSettingsCheck.FAILOVER_ROLE;
 
   private static final String RETRIES = "akka.cluster.singleton.min-number-of-hand-over-retries";
   private static final String COORDINATOR_MAILBOX = "tidemark.entities.coordinator-mailbox";
@@ -48,10 +49,18 @@ final class FailoverSettingsCheck {
    * @throws IllegalArgumentException when entities would not be stopped in time
    */
   static void check(Config config) {
-    if (!config.getStringList("akka.cluster.roles").contains(ROLE)) {
+    HostSettingsCheck.requireEntry(
+        config, "akka.cluster.roles", ROLE, "members recognize fast failover by this role");
+    HostSettingsCheck.requireEntry(
+        config,
+        "akka.coordinated-shutdown.phases.cluster-exiting-done.depends-on",
+        END_OF_LEASE,
+        "a leaving node must stop its entities before other nodes take over");
+    String guardian = config.getString("akka.cluster.sharding.guardian-name");
+    if (!guardian.equals("sharding")) {
       throw new IllegalArgumentException(
-          "akka.cluster.roles lacks the role by which members recognize fast failover. After your own roles, add: akka.cluster.roles += "
-              + ROLE);
+          "akka.cluster.sharding.guardian-name is %s, but fast failover controls only the shard coordinators under Akka's default name, so entities could run twice. Remove entity-failover.conf, or stop the whole cluster and remove this setting"
+              .formatted(guardian));
     }
     REQUIRED.forEach(
         (path, type) -> {

@@ -1,11 +1,13 @@
 package io.tidemark.entities.internal.journal;
 
+import akka.actor.ActorRefWithCell;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
 import akka.dispatch.Futures;
 import akka.persistence.SelectedSnapshot;
 import akka.persistence.SnapshotMetadata;
 import akka.persistence.SnapshotSelectionCriteria;
+import akka.persistence.journal.AsyncWriteJournal;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.internal.AutoStartPolicy;
 import io.tidemark.cluster.internal.journal.EntityHeads;
@@ -27,20 +29,50 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
   private final ActorSystem<?> system = Adapter.toTyped(context().system());
   private final PerEntitySequencer order = new PerEntitySequencer();
 
-  /**
-   * Null if a unit test has replaced only the default journal, as EventSourcedBehaviorTestKit does.
-   * The plugin then acts like Akka without a snapshot store, instead of starting a node.
-   */
-  private final JournalStores stores;
+  private final String pluginId;
+
+  /** Null as long as {@link #connectUnlessUnitTest} has seen only a unit test. */
+  private JournalStores stores;
 
   private final PayloadSerialization payloads = new PayloadSerialization(system);
 
   public SnapshotPlugin(Config settings, String pluginId) {
-    Config config = system.settings().config();
-    boolean isUnitTest =
-        AutoStartPolicy.hasTestJournal(config)
-            && config.getString("akka.persistence.snapshot-store.plugin").equals(pluginId);
-    stores = isUnitTest ? null : JournalStores.of(system, pluginId);
+    this.pluginId = pluginId;
+    connectUnlessUnitTest();
+  }
+
+  /**
+   * Returns false if a unit test has replaced only the default journal, as
+   * EventSourcedBehaviorTestKit does. The plugin then acts like Akka without a snapshot store,
+   * instead of starting a node.
+   */
+  private boolean connectUnlessUnitTest() {
+    if (stores == null) {
+      Config config = system.settings().config();
+      if (AutoStartPolicy.hasTestJournal(config)
+          && config.getString("akka.persistence.snapshot-store.plugin").equals(pluginId)
+          && !isDurableJournalRunning()) {
+        return false;
+      }
+      stores = JournalStores.of(system, pluginId);
+    }
+    return true;
+  }
+
+  /**
+   * An entity can choose a durable journal even if the default is in memory. Hiding its snapshot
+   * would lose the events that it has deleted. Akka starts an entity's journal, as a sibling of
+   * this actor, before it asks for the snapshot.
+   */
+  private boolean isDurableJournalRunning() {
+    return ((ActorRefWithCell) context().parent())
+        .children()
+        .exists(
+            sibling ->
+                sibling instanceof ActorRefWithCell actor
+                    && AsyncWriteJournal.class.isAssignableFrom(
+                        actor.underlying().props().actorClass())
+                    && !AutoStartPolicy.isTestPlugin(actor.path().name()));
   }
 
   private static Future<Void> refuseInUnitTest() {
@@ -53,7 +85,7 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String persistenceId, SnapshotSelectionCriteria criteria) {
-    if (stores == null) {
+    if (!connectUnlessUnitTest()) {
       return Futures.successful(Optional.empty());
     }
     RecoveryAttempt recovery = RecoveryPermitsMailbox.recoveryOf(system, sender());
@@ -93,7 +125,7 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
 
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object state) {
-    if (stores == null) {
+    if (!connectUnlessUnitTest()) {
       return refuseInUnitTest();
     }
     String id = metadata.persistenceId();
@@ -130,7 +162,7 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
   }
 
   private Future<Void> delete(String persistenceId, SnapshotRange range) {
-    if (stores == null) {
+    if (!connectUnlessUnitTest()) {
       return refuseInUnitTest();
     }
     long since = stores.since(sender(), persistenceId);

@@ -37,6 +37,9 @@ class FailoverSettingsCheckTest {
   @ParameterizedTest
   @CsvSource({
     "akka.cluster.roles = [backend], akka.cluster.roles += tidemark-failover",
+    "akka.cluster.roles.0 = backend, -Dakka.cluster.roles.1=tidemark-failover",
+    "akka.cluster.sharding.guardian-name = shards, remove this setting",
+    "akka.coordinated-shutdown.phases.cluster-exiting-done.depends-on = [mine], += tidemark-end-lease",
     "akka.cluster.split-brain-resolver.stable-after = 30 s, min-number-of-hand-over-retries = 33",
     "akka.actor.default-mailbox.mailbox-type = Mine, Remove this setting"
   })
