@@ -431,7 +431,7 @@ class MachinesTest {
     Awaitility.await()
         .atMost(Duration.ofMinutes(1))
         .ignoreExceptions()
-        .until(() -> status(follower, type).inMemory() == 1);
+        .until(() -> status(follower, type).machines() == 1);
     TIDEMARK.awaitInSync(type.topic());
     assertEquals(20, await(on(follower, type).refFor("a").askLocal(new Count())));
     assertEquals(Map.of(), status(follower, type).problems());
