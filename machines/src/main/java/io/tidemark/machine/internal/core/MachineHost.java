@@ -355,7 +355,7 @@ public final class MachineHost<S> implements ReplicatedState {
         parts.timers.size() - parts.timers.calls.size() - (int) parts.parkedMessages.size(),
         parts.timers.parked(),
         steps == null ? null : steps.due.parked.oldest(),
-        steps == null ? List.of() : steps.due.parked.index.causes(),
+        steps == null ? List.of() : steps.due.parked.causes(),
         parts.commands,
         parts.failedCommands,
         earlierSnapshots + (steps == null ? 0 : steps.writer.snapshots()),

@@ -142,6 +142,17 @@ class OperatorRepairTest {
   }
 
   @Test
+  void the_example_of_a_cause_is_replaced_when_its_item_is_resolved() {
+    failWith("o-1", "outage");
+    failWith("o-2", "outage");
+
+    discard("o-1", causes().get(0).id());
+    leaders.pass(100);
+
+    assertThat(leader.status().parkedCauses().get(0).example()).endsWith("o-2");
+  }
+
+  @Test
   void messages_that_cannot_be_grouped_share_one_cause() {
     IntStream.rangeClosed(1, 60).forEach(it -> failWith("o-" + it, "x".repeat(it)));
 

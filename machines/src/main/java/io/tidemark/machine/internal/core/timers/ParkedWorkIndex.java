@@ -39,7 +39,7 @@ public final class ParkedWorkIndex {
     private int count;
     private String example;
 
-    /** It is −1 after the example's item has left, until another item fails. */
+    /** It is −1 after the example's item has left, until another item is offered. */
     private long exampleOffset = -1;
 
     Cause(FailureSignature signature) {
@@ -74,15 +74,26 @@ public final class ParkedWorkIndex {
     Cause cause = causeFor(FailureSignature.of(work, reason));
 
     cause.count++;
-    if (cause.exampleOffset < 0) {
-      cause.exampleOffset = offset;
-      cause.example = FailureSignature.summaryOf(reason);
-    }
+
     int senderHash = work == null ? 0 : StoredWork.of(work).senderId().hashCode();
     Item item = new Item(timers.calls.firstOffsetOf(offset), offset, cause, senderHash);
     byOffset.put(offset, item);
     byFirstOffset.put(item.firstOffset, item);
+    offerExample(offset, reason);
     updateMemory();
+  }
+
+  boolean lacksExample() {
+    return !causes.isEmpty() && causes.values().stream().anyMatch(it -> it.exampleOffset < 0);
+  }
+
+  /** Makes the item the example of its cause, unless the current example is still parked. */
+  void offerExample(long offset, String reason) {
+    Item item = byOffset.get(offset);
+    if (item != null && item.cause.exampleOffset < 0) {
+      item.cause.exampleOffset = offset;
+      item.cause.example = FailureSignature.summaryOf(reason);
+    }
   }
 
   /** Leaves as much memory as the index holds, so that it never takes the last room for timers. */
@@ -165,7 +176,7 @@ public final class ParkedWorkIndex {
     return item == null ? -1 : item.offset;
   }
 
-  public List<ParkedWorkCause> causes() {
+  List<ParkedWorkCause> causes() {
     return causes.isEmpty()
         ? List.of()
         : causes.values().stream().map(ParkedWorkIndex::describe).toList();

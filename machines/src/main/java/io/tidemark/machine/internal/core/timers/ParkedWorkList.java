@@ -102,6 +102,14 @@ public final class ParkedWorkList {
     return new Progress(-1, dueMs, due.failures(), reason, "");
   }
 
+  public List<ParkedWorkCause> causes() {
+    if (index.lacksExample()) {
+      // Otherwise the status would keep naming an order that the operator has just repaired.
+      byOffset.forEach((offset, entry) -> index.offerExample(offset, entry.work().reason()));
+    }
+    return index.causes();
+  }
+
   public boolean isListed(TimerIndexEntry due) {
     return byOffset.containsKey(due.offset());
   }
