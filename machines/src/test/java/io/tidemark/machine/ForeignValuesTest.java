@@ -12,6 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.AbstractMap;
+import java.util.Collections;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CopyOnWriteArraySet;
@@ -115,6 +118,32 @@ class ForeignValuesTest {
     assertRefused(() -> restored(new Catalog(null, null, byLength)), "ValueConverter");
     assertRefused(
         () -> restored(new Catalog(null, null, new IdentityHashMap<>())), "ValueConverter");
+  }
+
+  @Test
+  void a_map_or_set_that_would_stop_ignoring_case_is_rejected() {
+    Map<String, Long> sorted = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    sorted.putAll(Map.of("1", 1L, "Tea", 2L));
+    Map<String, Long> view = Collections.synchronizedMap(sorted);
+    Map<String, Long> foreign =
+        new AbstractMap<>() {
+          @Override
+          public Set<Map.Entry<String, Long>> entrySet() {
+            return sorted.entrySet();
+          }
+
+          @Override
+          public boolean containsKey(Object key) {
+            return sorted.containsKey(key);
+          }
+        };
+
+    for (Map<String, Long> map : List.of(view, foreign, Collections.unmodifiableMap(foreign))) {
+      assertRefused(() -> restored(new Catalog(null, null, map)), "CASE_INSENSITIVE_ORDER");
+      assertRefused(() -> restored(new Catalog(null, map.keySet(), null)), "ignores the case");
+    }
+    assertThat(restored(new Catalog(null, null, sorted)).prices().get("TEA")).isEqualTo(2);
+    assertThat(restored(new Catalog(null, Set.of("tea", "TEA"), null)).tags()).hasSize(2);
   }
 
   @Test

@@ -20,7 +20,9 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.Objects;
 import java.util.Spliterator;
 import java.util.function.Function;
@@ -146,6 +148,33 @@ final class ContainerFormat implements JsonFormat {
             && !isInHashOrder((Collection<?>) value)) {
       throw notRestorable(value);
     }
+    if ((container.type() == Map.class || container.type() == Set.class) && ignoresCase(value)) {
+      throw new CodecException(
+          "this %s ignores the case of its keys, but would come back case-sensitive; copy it into a TreeMap or TreeSet with String.CASE_INSENSITIVE_ORDER, or register a ValueConverter for the class that contains it",
+          value.getClass().getTypeName());
+    }
+  }
+
+  /**
+   * Returns whether a map or set finds a key under a spelling that it does not hold. No interface
+   * reveals this rule, so the first key that has another spelling serves as a probe.
+   */
+  private static boolean ignoresCase(Object value) {
+    Set<?> keys = value instanceof Map<?, ?> map ? map.keySet() : (Set<?>) value;
+    for (Object each : keys) {
+      if (each instanceof String key) {
+        String upper = key.toUpperCase(Locale.ROOT);
+        String other = upper.equals(key) ? key.toLowerCase(Locale.ROOT) : upper;
+        if (!other.equals(key) && other.equalsIgnoreCase(key)) {
+          boolean isFound =
+              value instanceof Map<?, ?> map ? map.containsKey(other) : keys.contains(other);
+          return isFound && keys.stream().noneMatch(other::equals);
+        }
+      } else if (each != null) {
+        return false;
+      }
+    }
+    return false;
   }
 
   /** A comparator also decides which keys are found. */
