@@ -1,13 +1,17 @@
 package io.tidemark.testkit;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidemark.machine.Command;
 import io.tidemark.machine.ExternalCall;
 import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.MachineType;
+import io.tidemark.machine.RetryPolicy;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,7 +27,11 @@ class ExternalCallSamplesTest {
 
   record Notify(String address) implements ExternalCall<String> {}
 
+  record Abandoned(String why) {}
+
   interface Renamed {
+    record Abandoned(String reason) {}
+
     record Charge(long amount) implements ExternalCall<Receipt> {}
 
     record Receipt(String number) {}
@@ -55,6 +63,37 @@ class ExternalCallSamplesTest {
             ExternalCalls.on(charges, call -> completedFuture(receipt))
                 .on(notifications, call -> completedFuture("sent")))
         .checkSamples(directory.resolve("order.txt"), kit -> kit.ask(order, "a", new Place()));
+  }
+
+  private void checkFailure(Object abandoned) {
+    MachineType<Object, String> order =
+        MachineType.<Object, String>of("order", "")
+            .onCommand(
+                Place.class,
+                (state, place, effects) -> effects.none().call(new Charge(1)).thenReply(after -> true))
+            .onFailure(Charge.class, (state, call, failure, effects) -> effects.persist(abandoned))
+            .onEvent(abandoned.getClass(), (state, event) -> "abandoned");
+    MachineTestKit.of(order)
+        .withExternalCalls(
+            ExternalCalls.on(
+                Charge.class,
+                RetryPolicy.defaults().withMaxAttempts(3),
+                (call, attempt) -> failedFuture(new IOException("503"))))
+        .checkSamples(
+            directory.resolve("order.txt"),
+            kit -> {
+              kit.ask(order, "a", new Place());
+              kit.advance(Duration.ofMinutes(1));
+            });
+  }
+
+  @Test
+  void a_renamed_field_is_found_in_the_event_of_a_failure_handler() {
+    checkFailure(new Abandoned("outage"));
+    checkFailure(new Abandoned("outage"));
+
+    assertThatThrownBy(() -> checkFailure(new Renamed.Abandoned("outage")))
+        .hasMessageContaining("'why' of Abandoned");
   }
 
   @Test
