@@ -228,6 +228,10 @@ public final class Standby implements CoordinatorCore {
 
   @Override
   public List<CoordinatorRuntimeEffect> answered(long requestId, Response response) {
+    if (applier == null) {
+      // After a restart of the actor, answers to the previous core can precede the metadata.
+      return List.of();
+    }
     long before = applier.applied();
     sender.answered(requestId, response);
     busyUntil = applier.applied() == before ? busyUntil : sender.now + SECOND;

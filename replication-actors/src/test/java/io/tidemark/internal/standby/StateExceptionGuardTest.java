@@ -173,6 +173,15 @@ class StateExceptionGuardTest {
         .toList();
   }
 
+  @Test
+  void a_restarted_core_ignores_an_old_answer_that_arrives_before_the_metadata() {
+    var setup =
+        new Standby.Setup(
+            1, PARTITION, it -> new Words(), status -> {}, SessionRequest.SESSION_TIMEOUT_NANOS);
+
+    assertThat(new Standby(setup, 100).answered(99, SessionResponse.of(0, List.of()))).isEmpty();
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"bug", "huge", ""})
   void a_bad_command_fails_alone_and_leaves_no_record(String bad) {
