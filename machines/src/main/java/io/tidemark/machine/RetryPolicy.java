@@ -91,7 +91,8 @@ public final class RetryPolicy {
   /**
    * Sets how many attempts may run at once, per call class, state machine type and node. Retries
    * may use half of this limit, or an eighth while first attempts are waiting, but at least 1, so
-   * that failing calls leave room for new calls.
+   * that failing calls leave room for new calls. Asynchronous work that continues after a
+   * {@linkplain #withTimeout timeout} no longer counts against the limit.
    *
    * @throws IllegalArgumentException unless the limit is between 1 and 10,000
    */

@@ -70,7 +70,8 @@ class ExternalCallSamplesTest {
         MachineType.<Object, String>of("order", "")
             .onCommand(
                 Place.class,
-                (state, place, effects) -> effects.none().call(new Charge(1)).thenReply(after -> true))
+                (state, place, effects) ->
+                    effects.none().call(new Charge(1)).thenReply(after -> true))
             .onFailure(Charge.class, (state, call, failure, effects) -> effects.persist(abandoned))
             .onEvent(abandoned.getClass(), (state, event) -> "abandoned");
     MachineTestKit.of(order)
