@@ -6,28 +6,44 @@ import akka.cluster.sharding.ClusterSharding;
 import akka.cluster.sharding.ShardRegion;
 import akka.pattern.Patterns;
 import akka.persistence.AbstractPersistentActor;
+import akka.stream.javadsl.Source;
 import com.fasterxml.jackson.core.JsonFactory;
+import io.tidemark.client.Committer;
+import io.tidemark.client.CommitterSettings;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.Subscriptions;
+import io.tidemark.client.Table;
 import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.entities.JournalQueries;
+import io.tidemark.entities.Outbox;
 import io.tidemark.machine.Command;
+import io.tidemark.machine.ExternalCall;
+import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
+import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.io.File;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
  * The program that runs inside each host. Every round is a new process, which adds 1 to a state
  * machine and to an entity, and checks that the earlier rounds' writes are still there. It also
- * takes a backup and deletes a topic, because these steps rename and delete files.
+ * takes a backup and deletes a topic, because these steps rename and delete files. The features that
+ * are built on streams run too, because they would hang if they needed a host's blocked common pool.
  */
 public final class Guest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -42,6 +58,23 @@ public final class Guest {
               Add.class,
               (total, add, effects) -> effects.persist(new Added(add.amount())).thenReply(it -> it))
           .onEvent(Added.class, (total, added) -> total + added.amount());
+
+  record Invite(String name) implements Command<Integer, Integer> {}
+
+  record Visit(String name) implements ExternalCall<Integer> {}
+
+  record Visited(int count) {}
+
+  /** Visits an entity in an external call, and stores the entity's reply. */
+  private static final MachineType<Visited, Integer> INVITATION =
+      MachineType.<Visited, Integer>of("invitation", 0)
+          .onCommand(
+              Invite.class,
+              (count, invite, effects) ->
+                  effects.none().call(new Visit(invite.name())).thenReply(it -> it))
+          .onResult(
+              Visit.class, (count, visit, reply, effects) -> effects.persist(new Visited(reply)))
+          .onEvent(Visited.class, (count, visited) -> visited.count());
 
   /** Counts its messages, and replies with the count. */
   public static final class Visits extends AbstractPersistentActor {
@@ -74,7 +107,8 @@ public final class Guest {
       var total = Machines.get(system).init(TOTAL).refFor("größe");
       await(Tidemark.get(system).whenReady());
       expect((double) round, await(total.ask(new Add(1))));
-      expect(round, await(Patterns.ask(startVisits(system), "anna", TIMEOUT)));
+      expect(round, await(visit(system, "anna").thenApplyAsync(it -> it, Runnable::run)));
+      useStreams(system, round);
       backUpAndDeleteTopic(Tidemark.get(system).client());
     } catch (Exception | LinkageError e) {
       e.printStackTrace();
@@ -102,6 +136,60 @@ public final class Guest {
     return ClusterSharding.get(system).start("Visits", Props.create(Visits.class), byMessage);
   }
 
+  /** An external call writes to an entity, and an outbox publishes the result to a topic. */
+  private static void useStreams(ActorSystem system, int round) throws Exception {
+    TidemarkClient client = Tidemark.get(system).client();
+    String name = "visitor-" + round;
+    String id = "Visits|" + name;
+    var producer = ProducerSettings.create(client, Serializer.string(), Serializer.string());
+    var consumer = ConsumerSettings.create(client, Deserializer.string(), Deserializer.string());
+    await(client.ensureTopic(NewTopic.of(name, 1).withConfigs(Map.of("cleanup-policy", "compact"))));
+
+    var calls = ExternalCalls.on(Visit.class, visit -> visit(system, visit.name()));
+    var invitations = Machines.get(system).init(INVITATION, calls);
+    Outbox outbox =
+        Outbox.start(
+            invitations,
+            "replies",
+            producer,
+            (visitor, visited) -> List.of(new ProducerRecord<>(visitor, visitor, "visited")));
+    await(invitations.refFor(name).ask(new Invite(name)));
+    var group = consumer.withGroupId(name).withOffsetReset(ConsumerSettings.OffsetReset.EARLIEST);
+    var received = new CompletableFuture<String>();
+    var consuming =
+        Consumer.committableSource(group, Subscriptions.topics(name))
+            .map(
+                message -> {
+                  received.complete(message.record().value());
+                  return message.committableOffset();
+                })
+            .toMat(
+                Committer.sink(CommitterSettings.create(client)), Consumer::createDrainingControl)
+            .run(system);
+    expect("visited", await(received));
+    await(consuming.drainAndShutdown());
+    await(outbox.stop());
+    expect(name, await(JournalQueries.get(system).loadEnvelope(id, 1)).event());
+
+    var record = new ProducerRecord<>(name, name, "left");
+    await(Source.single(record).runWith(Producer.plainSink(producer), system));
+    Table<String, String> table = Table.of(consumer, name);
+    await(table.caughtUp());
+    expect(Map.of(name, "left"), table.snapshot());
+    await(table.stop());
+
+    await(client.admin().describeGroup(name));
+    await(client.admin().setGroupOffsets(name, Map.of(new TopicPartition(name, 0), 0L)));
+    await(client.admin().compact(name));
+  }
+
+  /** Returns Akka's own stage, whose callbacks would run on the common pool. */
+  @SuppressWarnings("unchecked")
+  private static CompletionStage<Integer> visit(ActorSystem system, String name) {
+    CompletionStage<?> reply = Patterns.ask(startVisits(system), name, TIMEOUT);
+    return (CompletionStage<Integer>) reply;
+  }
+
   private static void backUpAndDeleteTopic(TidemarkClient client) throws Exception {
     UUID topic = await(client.ensureTopic(NewTopic.of("orders", 1)));
     var producer =
@@ -124,7 +212,8 @@ public final class Guest {
   }
 
   private static <T> T await(CompletionStage<T> stage) throws Exception {
-    return stage.toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    // The callback would never run if the stage needed a blocked common pool.
+    return stage.thenApply(it -> it).toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
   private static void expect(Object expected, Object actual) {

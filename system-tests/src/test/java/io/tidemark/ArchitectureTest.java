@@ -6,15 +6,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.stream.Materializer;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
 import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaCodeUnit;
+import com.tngtech.archunit.core.domain.JavaCodeUnitAccess;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.tidemark.internal.dispatch.ForeignStages;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -108,6 +115,10 @@ class ArchitectureTest {
       ".*[.$](MailboxType|\\w*MessageQueue|\\w+Configurator|DowningProvider|ReadJournalProvider"
           + "|DurableStateStoreProvider|AsyncWriteJournal|SnapshotStore|Lease|Slf4jLogger"
           + "|SerializerWithStringManifest|JSerializer|AbstractActor|AbstractBehavior)";
+
+  /** Akka's methods that return an ordinary stage, or one to which we add no callback. */
+  private static final Set<String> HARMLESS_STAGES =
+      Set.of("Patterns.after", "CoordinatedShutdown.runAll", "ServerBinding.unbind");
 
   private static JavaClasses classes;
 
@@ -282,6 +293,66 @@ class ArchitectureTest {
     }
 
     assertEquals(2, Impurity.THREADS.in(new ClassFileImporter().importClass(Shared.class)).count());
+  }
+
+  @Test
+  void stages_from_akka_are_detached_from_the_common_pool() {
+    assertThat(
+            classes.stream()
+                // These programs have a JVM of their own.
+                .filter(it -> !isBelow(it, "internal.cli") && !isBelow(it, "simulation"))
+                // It passes its stages to the Java API, which detaches them.
+                .filter(it -> !isBelow(it, "scaladsl"))
+                .flatMap(it -> it.getCodeUnits().stream())
+                .filter(it -> undetachedStages(it) > 0)
+                .map(JavaCodeUnit::getFullName))
+        .as("Pass each stage that these methods get from Akka through ForeignStages")
+        .isEmpty();
+  }
+
+  @Test
+  void each_way_to_get_a_stage_from_akka_is_detected() {
+    class Careless {
+      void run() {
+        Source.empty().watchTermination((notUsed, end) -> Sink.seq()).run((Materializer) null);
+      }
+    }
+
+    assertEquals(
+        3, undetachedStages(new ClassFileImporter().importClass(Careless.class).getMethod("run")));
+  }
+
+  /** Compares the numbers of calls in a method and its lambdas, without following the data flow. */
+  private static long undetachedStages(JavaCodeUnit method) {
+    return Stream.<JavaCodeUnitAccess<?>>concat(
+            method.getMethodCallsFromSelf().stream(), method.getMethodReferencesFromSelf().stream())
+        .mapToInt(
+            call ->
+                call.getTargetOwner().isEquivalentTo(ForeignStages.class)
+                    ? -1
+                    : yieldsAkkaStage(call) ? 1 : 0)
+        .sum();
+  }
+
+  private static boolean yieldsAkkaStage(JavaCodeUnitAccess<?> call) {
+    JavaClass owner = call.getTargetOwner();
+    if (!(owner.getName().startsWith("akka.") || owner.getName().startsWith("scala."))
+        || HARMLESS_STAGES.contains(owner.getSimpleName() + "." + call.getName())) {
+      return false;
+    }
+    // Some sources and flows materialize a stage too, which does no harm if it is replaced.
+    boolean keepsMaterializedValue =
+        owner.isEquivalentTo(Sink.class)
+            || call.getOrigin().getMethodCallsFromSelf().stream()
+                .noneMatch(it -> it.getName().equals("mapMaterializedValue"));
+    return call.getTarget().getRawReturnType().isEquivalentTo(CompletionStage.class)
+        || call.getName().equals("watchTermination")
+        || keepsMaterializedValue
+            && owner.getPackageName().equals(Sink.class.getPackageName())
+            && Stream.of(owner.reflect().getMethods())
+                .filter(it -> it.getName().equals(call.getName()))
+                .anyMatch(
+                    it -> it.getGenericReturnType().getTypeName().contains("CompletionStage"));
   }
 
   private static boolean isPlumbing(JavaClass type) {

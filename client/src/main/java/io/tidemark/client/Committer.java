@@ -5,6 +5,7 @@ import akka.NotUsed;
 import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
+import io.tidemark.internal.dispatch.ForeignStages;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -42,6 +43,6 @@ public final class Committer {
    * The stage fails if the stream or a commit fails.
    */
   public static Sink<CommittableOffset, CompletionStage<Done>> sink(CommitterSettings settings) {
-    return flow(settings).toMat(Sink.ignore(), Keep.right());
+    return flow(settings).toMat(ForeignStages.detachSink(Sink.ignore()), Keep.right());
   }
 }

@@ -6,6 +6,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.client.CompactionRequestActor.Target;
 import io.tidemark.client.internal.ActorSpawner;
 import io.tidemark.client.internal.transport.ClusterNodes;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.time.Duration;
@@ -46,7 +47,7 @@ final class CompactionAdmin {
         .mapAsync(PARALLELISM, partition -> targets(name, topic, partition))
         .mapConcat(targets -> targets)
         .mapAsync(PARALLELISM, this::compact)
-        .runWith(Sink.seq(), system)
+        .runWith(ForeignStages.detachSink(Sink.seq()), system)
         .thenApply(Results.Compaction::new);
   }
 

@@ -12,6 +12,7 @@ import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.client.internal.consumer.ConsumerRestarts;
 import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.concurrent.CompletableFuture;
@@ -104,7 +105,7 @@ public final class Consumer {
    */
   public static <T> DrainingControl<T> createDrainingControl(
       Control control, CompletionStage<T> streamCompletion) {
-    return new DrainingControl<>(control, streamCompletion);
+    return new DrainingControl<>(control, ForeignStages.detach(streamCompletion));
   }
 
   /**
@@ -156,16 +157,17 @@ public final class Consumer {
         .via(committable(settings))
         .watchTermination(
             (notUsed, end) -> {
-              end.whenComplete(
-                  (done, failure) -> {
-                    if (failure != null && !feed.isStopped()) {
-                      LOG.warn(
-                          "The stream of {} in group {} has failed: {}. The partition waits until its source or its consumer runs again",
-                          feed.partition(),
-                          settings.groupId(),
-                          failure.toString());
-                    }
-                  });
+              ForeignStages.detach(end)
+                  .whenComplete(
+                      (done, failure) -> {
+                        if (failure != null && !feed.isStopped()) {
+                          LOG.warn(
+                              "The stream of {} in group {} has failed: {}. The partition waits until its source or its consumer runs again",
+                              feed.partition(),
+                              settings.groupId(),
+                              failure.toString());
+                        }
+                      });
               return notUsed;
             });
   }
@@ -206,7 +208,9 @@ public final class Consumer {
               + " tidemark.consumer.group-id, or call withGroupId");
     }
     return Source.<PartitionFeed>queue(MAX_PARTITIONS)
-        .watchTermination((queue, done) -> start(settings, subscription, commits, queue, done));
+        .watchTermination(
+            (queue, done) ->
+                start(settings, subscription, commits, queue, ForeignStages.detach(done)));
   }
 
   private static Control start(

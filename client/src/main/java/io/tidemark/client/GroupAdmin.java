@@ -9,6 +9,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.group.CommittedOffset;
@@ -153,10 +154,11 @@ final class GroupAdmin {
   private CompletionStage<SortedMap<TopicPartition, GroupDescription.Progress>> progress(
       List<CommittedOffset> offsets, Map<UUID, String> names) {
     SortedMap<TopicPartition, GroupDescription.Progress> all = new TreeMap<>(TopicPartition.ORDER);
-    return Source.from(offsets)
-        .filter(it -> names.containsKey(it.partition().topicId()))
-        .mapAsync(PARALLELISM, it -> progress(named(it.partition(), names), it.offset()))
-        .runForeach(it -> all.put(it.getKey(), it.getValue()), system)
+    return ForeignStages.detach(
+            Source.from(offsets)
+                .filter(it -> names.containsKey(it.partition().topicId()))
+                .mapAsync(PARALLELISM, it -> progress(named(it.partition(), names), it.offset()))
+                .runForeach(it -> all.put(it.getKey(), it.getValue()), system))
         .thenApply(done -> Collections.unmodifiableSortedMap(all));
   }
 
@@ -195,7 +197,7 @@ final class GroupAdmin {
         requestedOffsets.keySet().stream().map(TopicPartition::topic).distinct().toList();
     return Source.from(topics)
         .mapAsync(PARALLELISM, metadata::describeTopic)
-        .runWith(Sink.seq(), system)
+        .runWith(ForeignStages.detachSink(Sink.seq()), system)
         .thenCompose(
             described -> {
               Map<String, TopicDescription> byName = new HashMap<>();

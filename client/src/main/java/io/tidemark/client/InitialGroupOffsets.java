@@ -6,6 +6,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
@@ -108,7 +109,7 @@ final class InitialGroupOffsets {
     }
     return Source.range(0, described.partitions().size() - 1)
         .mapAsync(PARALLELISM, i -> end(topic, new PartitionId(id, i)))
-        .runWith(Sink.seq(), client.system());
+        .runWith(ForeignStages.detachSink(Sink.seq()), client.system());
   }
 
   private CompletionStage<CommittedOffset> end(String topic, PartitionId partition) {

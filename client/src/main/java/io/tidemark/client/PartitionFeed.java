@@ -13,6 +13,7 @@ import io.tidemark.client.PartitionReader.ReadPosition;
 import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.client.internal.consumer.OffsetGapDetector;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -236,11 +237,12 @@ final class PartitionFeed {
         .buffer(settings.prefetch(), OverflowStrategy.backpressure())
         .watchTermination(
             (used, done) -> {
-              done.whenComplete(
-                  (ok, failure) -> {
-                    run.share().close();
-                    reader.stop();
-                  });
+              ForeignStages.detach(done)
+                  .whenComplete(
+                      (ok, failure) -> {
+                        run.share().close();
+                        reader.stop();
+                      });
               return notUsed();
             });
   }

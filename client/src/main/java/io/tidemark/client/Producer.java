@@ -7,6 +7,7 @@ import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.ProducerMessage.Result;
 import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.serialization.SerializationException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -73,7 +74,7 @@ public final class Producer<K, V> {
     return Flow.<ProducerRecord<K, V>>create()
         .map(record -> new ProducerMessage<>(record, NotUsed.getInstance()))
         .via(flow(settings))
-        .toMat(Sink.ignore(), Keep.right());
+        .toMat(ForeignStages.detachSink(Sink.ignore()), Keep.right());
   }
 
   /**
@@ -89,7 +90,9 @@ public final class Producer<K, V> {
               return producer
                   .<P>flow()
                   .watchTermination(
-                      (notUsed, ended) -> ended.whenComplete((done, why) -> producer.close()));
+                      (notUsed, ended) ->
+                          ForeignStages.detach(ended)
+                              .whenComplete((done, why) -> producer.close()));
             })
         .mapMaterializedValue(ended -> NotUsed.getInstance());
   }
@@ -188,7 +191,7 @@ public final class Producer<K, V> {
     Transaction<K, V> transaction = new Transaction<>(sender);
     CompletionStage<TransactionResult> result = transactor.run(transaction);
     CompletableFuture.completedFuture(transaction)
-        .thenCompose(it -> body.apply(it).thenRun(() -> {}))
+        .thenCompose(it -> ForeignStages.detach(body.apply(it)).thenRun(() -> {}))
         .whenComplete((done, failure) -> transaction.close(FailureCauses.cause(failure)));
     return sender.stages.deliver(result);
   }

@@ -11,6 +11,7 @@ import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.serialization.SerializationException;
 import java.nio.ByteBuffer;
@@ -161,8 +162,8 @@ public final class Transactional {
                       ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()))
                   .watchTermination(
                       (notUsed, ended) ->
-                          ended.whenComplete(
-                              (done, why) -> producer.close().thenRun(stage::ended)));
+                          ForeignStages.detach(ended)
+                              .whenComplete((done, why) -> producer.close().thenRun(stage::ended)));
             })
         .mapMaterializedValue(ended -> NotUsed.getInstance());
   }
@@ -170,7 +171,8 @@ public final class Transactional {
   /** Like {@link #flow}. Completes when all envelopes are committed. */
   public static <K, V> Sink<Envelope<K, V>, CompletionStage<Done>> sink(
       ProducerSettings<K, V> settings, String transactionalId) {
-    return flow(settings, transactionalId).toMat(Sink.ignore(), Keep.right());
+    return flow(settings, transactionalId)
+        .toMat(ForeignStages.detachSink(Sink.ignore()), Keep.right());
   }
 
   /**
@@ -219,10 +221,11 @@ public final class Transactional {
                   throw it.failure();
                 }
               }
-              return Source.from(envelopes)
-                  .mapConcat(Serialized::records)
-                  .mapAsync(1, transaction::sendWithRoom)
-                  .run(materializer);
+              return ForeignStages.detach(
+                  Source.from(envelopes)
+                      .mapConcat(Serialized::records)
+                      .mapAsync(1, transaction::sendWithRoom)
+                      .run(materializer));
             })
         .thenApply(ConsumerHandle::failureOf)
         .thenApply(

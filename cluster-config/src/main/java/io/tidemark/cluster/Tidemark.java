@@ -15,6 +15,7 @@ import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.cluster.internal.node.NodeFailed;
 import io.tidemark.common.NodeFailure;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.concurrent.CompletableFuture;
@@ -213,6 +214,6 @@ public final class Tidemark implements Extension {
    */
   public CompletionStage<Done> stop() {
     system().terminate();
-    return system().getWhenTerminated();
+    return ForeignStages.detach(system().getWhenTerminated());
   }
 }

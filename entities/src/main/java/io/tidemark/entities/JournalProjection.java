@@ -23,6 +23,7 @@ import io.tidemark.entities.internal.handler.EventHandlerRunner;
 import io.tidemark.entities.internal.handler.ReaderRestarter;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.journal.ProjectionSlot;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -128,7 +129,7 @@ public final class JournalProjection {
             "projection/" + name,
             entityType,
             JournalStores.isAfterMigration(configPath),
-            it -> handler.apply(it).thenApply(done -> Done.getInstance()));
+            it -> ForeignStages.detach(handler.apply(it)).thenApply(done -> Done.getInstance()));
     JournalProjection projection = new JournalProjection(journal, name, entityType, handling);
     ProjectionSlot slot = journal.stores().projectionSlot(name);
     if (!slot.occupy(projection.stream)) {

@@ -35,6 +35,7 @@ import io.tidemark.entities.internal.query.PersistenceIdSources;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.ForeignStages;
 import java.time.Instant;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -343,7 +344,7 @@ public final class JournalQueries
             sources
                 .untilPurge(id, end -> sources.events(id, end, sequenceNr, sequenceNr, false))
                 .map(it -> Instant.ofEpochMilli(it.timestamp()))
-                .runWith(Sink.headOption(), system));
+                .runWith(ForeignStages.detachSink(Sink.headOption()), system));
   }
 
   /**
@@ -357,7 +358,7 @@ public final class JournalQueries
     return ApplicationDispatcher.pool(system)
         .deliver(
             this.<E>byId(persistenceId, sequenceNr, sequenceNr, false)
-                .runWith(Sink.headOption(), system)
+                .runWith(ForeignStages.detachSink(Sink.headOption()), system)
                 .thenApply(found -> found.orElseThrow(() -> new NoSuchElementException(missing))));
   }
 

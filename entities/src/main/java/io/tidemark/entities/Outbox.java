@@ -33,6 +33,7 @@ import io.tidemark.entities.internal.outbox.OutboxLog;
 import io.tidemark.entities.internal.outbox.OutboxMessageValidator;
 import io.tidemark.entities.internal.outbox.RunningOutboxes;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.wire.ProducerClock;
 import io.tidemark.machine.MachineSet;
@@ -199,9 +200,10 @@ public final class Outbox {
 
   private Outbox keepRunning(ProducerSettings<?, ?> producer) {
     RunningOutboxes.get(log.system()).add(log.name(), running);
-    ReaderRestarter.forEver("Outbox " + log.name(), () -> run(producer.forBytes()))
-        .via(running.flow())
-        .run(log.system())
+    ForeignStages.detach(
+            ReaderRestarter.forEver("Outbox " + log.name(), () -> run(producer.forBytes()))
+                .via(running.flow())
+                .run(log.system()))
         .exceptionally(
             failure -> {
               // Only the failure of the stream's own actor gets past the restarts.

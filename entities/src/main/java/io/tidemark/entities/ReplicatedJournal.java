@@ -23,6 +23,7 @@ import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
 import io.tidemark.entities.internal.query.JournalSources;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.stream.StreamHead;
 import java.time.Duration;
 import java.time.Instant;
@@ -190,7 +191,7 @@ public final class ReplicatedJournal {
                                         || stored.orElse(null) instanceof JournalOffset offset
                                             && offset.isAfter(partition, last))
                             .takeWithin(timeout)
-                            .runWith(Sink.headOption(), system))
+                            .runWith(ForeignStages.detachSink(Sink.headOption()), system))
                 .thenApply(
                     seen ->
                         seen.map(it -> Done.getInstance())
@@ -218,7 +219,7 @@ public final class ReplicatedJournal {
       String entity = id.persistenceId();
       EventReplay all = started.events().replay(entity, head, 1, Long.MAX_VALUE);
       return JournalSources.of(all)
-          .runWith(Sink.headOption(), system)
+          .runWith(ForeignStages.detachSink(Sink.headOption()), system)
           .thenCompose(
               first ->
                   first.filter(it -> it.sequenceNr() == 1).isPresent()
@@ -274,15 +275,16 @@ public final class ReplicatedJournal {
     private CompletionStage<S> fold(S start, Source<StoredEvent, NotUsed> events) {
 
       // Streams allow no null, which is a usual empty state.
-      return events
-          .takeWhile(it -> !Instant.ofEpochMilli(it.timestamp()).isAfter(moment))
-          .grouped(EVENTS_PER_TASK)
-          .runFoldAsync(
-              Pair.create(start, 0),
-              (state, some) ->
-                  CompletableFuture.supplyAsync(
-                      () -> Pair.create(after(state.first(), some), 0), stores.pool()),
-              system)
+      return ForeignStages.detach(
+              events
+                  .takeWhile(it -> !Instant.ofEpochMilli(it.timestamp()).isAfter(moment))
+                  .grouped(EVENTS_PER_TASK)
+                  .runFoldAsync(
+                      Pair.create(start, 0),
+                      (state, some) ->
+                          CompletableFuture.supplyAsync(
+                              () -> Pair.create(after(state.first(), some), 0), stores.pool()),
+                      system))
           .thenApply(Pair::first);
     }
 

@@ -1,5 +1,6 @@
 package io.tidemark.machine;
 
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.machine.internal.MachineTypeLogic.RequestWithReply;
 import io.tidemark.machine.internal.codec.ValueCodec;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
@@ -102,7 +103,7 @@ final class ExternalCallAdapter {
                 .function()
                 .apply(call, new Attempt(progress.id().toString(), progress.failedAttempts() + 1)),
             "the function of a call returned no stage");
-    stage
+    ForeignStages.detach(stage)
         .thenApply(reply -> codec == null ? Payload.NONE : encodeResult(codec, reply))
         .whenComplete(
             (reply, e) ->

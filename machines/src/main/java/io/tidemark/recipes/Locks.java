@@ -14,6 +14,7 @@ import io.tidemark.client.internal.ActorSpawner;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.machine.MachineRef;
 import io.tidemark.machine.MachineSet;
@@ -206,9 +207,10 @@ public final class Locks implements Extension {
             .thenApply(Locks::holderOf)
             .thenCompose(
                 former ->
-                    watch(name)
-                        .takeWhile(it -> it.isPresent() && it.equals(former))
-                        .run(system)
+                    ForeignStages.detach(
+                            watch(name)
+                                .takeWhile(it -> it.isPresent() && it.equals(former))
+                                .run(system))
                         .thenApply(done -> former)));
   }
 

@@ -8,6 +8,7 @@ import akka.actor.Cancellable;
 import akka.actor.CoordinatedShutdown;
 import akka.annotation.DoNotInherit;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.machine.MachineException;
@@ -166,7 +167,9 @@ public final class ScheduledJob {
   }
 
   private void checkAfter(Duration delay) {
-    if (!locks.system.getWhenTerminated().toCompletableFuture().isDone()) {
+    if (!ForeignStages.detachInline(locks.system.getWhenTerminated())
+        .toCompletableFuture()
+        .isDone()) {
       locks.system.scheduler().scheduleOnce(delay, this::check, locks.system.executionContext());
     }
   }
@@ -261,7 +264,7 @@ public final class ScheduledJob {
     lock.isOfRun = true;
     // A run that hangs must not keep this node from later runs, once it has lost its lock.
     return completedFuture(new DueRun(plan.due(), lock))
-        .thenCompose(it -> job.apply(it).thenApply(result -> Done.done()))
+        .thenCompose(it -> ForeignStages.detach(job.apply(it)).thenApply(result -> Done.done()))
         .applyToEither(lock.ended(), Function.identity())
         .applyToEither(discarded, Function.identity())
         .handle(

@@ -11,6 +11,7 @@ import akka.management.javadsl.AkkaManagement;
 import com.typesafe.config.Config;
 import io.tidemark.internal.channel.LimitingProxies;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.ForeignStages;
 import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -43,7 +44,7 @@ public final class TidemarkManagement {
         stopRequested
             .thenRunAsync(proxy::close, ApplicationDispatcher.pool(system))
             .thenCompose(closed -> server.unbind());
-    system.getWhenTerminated().thenRun(() -> stopped.complete(Done.done()));
+    ForeignStages.detach(system.getWhenTerminated()).thenRun(() -> stopped.complete(Done.done()));
   }
 
   /**
@@ -62,11 +63,12 @@ public final class TidemarkManagement {
         new InetSocketAddress(
             host.isEmpty() || host.startsWith("<") ? typed.address().getHost().orElseThrow() : host,
             Integer.parseInt(bound(config, "port")));
-    return Http.get(system)
-        .newServerAt("127.0.0.1", 0)
-        // Strangers must not fill the log.
-        .logTo(NoLogging.getInstance())
-        .bind(AkkaManagement.get(system.classicSystem()).getRoutes())
+    return ForeignStages.detach(
+            Http.get(system)
+                .newServerAt("127.0.0.1", 0)
+                // Strangers must not fill the log.
+                .logTo(NoLogging.getInstance())
+                .bind(AkkaManagement.get(system.classicSystem()).getRoutes()))
         .thenApply(server -> new TidemarkManagement(typed, address, server));
   }
 

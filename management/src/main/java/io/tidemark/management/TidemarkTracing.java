@@ -11,6 +11,7 @@ import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordMetadata;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.management.internal.TraceHeaders;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -102,10 +103,7 @@ public final class TidemarkTracing {
 
   private static <T> CompletionStage<T> within(Span span, Supplier<CompletionStage<T>> work) {
     try {
-      return Context.current()
-          .with(span)
-          .wrapSupplier(work)
-          .get()
+      return ForeignStages.detach(Context.current().with(span).wrapSupplier(work).get())
           .whenComplete((result, failure) -> end(span, failure));
     } catch (RuntimeException e) {
       end(span, e);

@@ -13,6 +13,7 @@ import io.tidemark.common.JournalException;
 import io.tidemark.entities.JournalQueries;
 import io.tidemark.entities.internal.journal.JournalPlugin;
 import io.tidemark.entities.internal.journal.SnapshotPlugin;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.migration.internal.MigrationPlan;
 import io.tidemark.migration.internal.MigrationRunner;
 import io.tidemark.migration.internal.SourceRequirements;
@@ -273,7 +274,7 @@ public final class JournalMigration {
       Source<String, NotUsed> ids,
       Set<String> tags,
       Consumer<Progress> progress) {
-    return ids.runWith(Sink.seq(), system)
+    return ids.runWith(ForeignStages.detachSink(Sink.seq()), system)
         .thenApply(
             all -> Options.of(Set.of()).withPersistenceIds(new HashSet<>(all)).withTags(tags))
         .thenCompose(options -> of(system, from, to, options, progress).finish());

@@ -9,6 +9,7 @@ import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.text.EscapingPrinter;
 import io.tidemark.internal.text.UntrustedText;
 import io.tidemark.migration.JournalMigration.Options;
@@ -90,7 +91,7 @@ public final class MigrationCommand {
 
   static int run(List<String> args, Config config, PrintStream out) {
     if (args.equals(List.of("serve"))) {
-      start(config).getWhenTerminated().toCompletableFuture().join();
+      ForeignStages.detach(start(config).getWhenTerminated()).toCompletableFuture().join();
       return 0;
     }
     Plugins from = args.size() < 2 ? null : pluginsOf(args.get(0));
@@ -126,7 +127,7 @@ public final class MigrationCommand {
       code = 1;
     } finally {
       system.terminate();
-      system.getWhenTerminated().toCompletableFuture().join();
+      ForeignStages.detach(system.getWhenTerminated()).toCompletableFuture().join();
     }
     // After the node's last lines of log, so that they do not hide it.
     out.printf(Locale.ROOT, "%n%s%n", result);

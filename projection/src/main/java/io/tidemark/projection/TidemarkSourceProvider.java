@@ -11,6 +11,7 @@ import io.tidemark.client.ConsumerSettings.OffsetReset;
 import io.tidemark.client.StartPosition;
 import io.tidemark.client.Subscription;
 import io.tidemark.client.TopicPartition;
+import io.tidemark.internal.dispatch.ForeignStages;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -84,8 +85,7 @@ public final class TidemarkSourceProvider<K, V>
   @Override
   public CompletionStage<Source<ConsumerRecord<K, V>, NotUsed>> source(
       Supplier<CompletionStage<Optional<MergeableOffset<String>>>> stored) {
-    return stored
-        .get()
+    return ForeignStages.detach(stored.get())
         .thenApply(
             found ->
                 Consumer.plainSource(

@@ -7,6 +7,7 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.KeyValueSerialization;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionDescription;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.serialization.Deserializer;
@@ -202,17 +203,18 @@ public abstract class TestCluster
             reader.source(
                 InProcessNodes.await(ends.earliest()), InProcessNodes.await(ends.latest()));
         InProcessNodes.await(
-            records.runForeach(
-                it ->
-                    all.add(
-                        KeyValueSerialization.deserialize(
-                            RecordPart.VALUE,
-                            values,
-                            topic,
-                            it.partition(),
-                            it.offset(),
-                            it.value())),
-                system()));
+            ForeignStages.detach(
+                records.runForeach(
+                    it ->
+                        all.add(
+                            KeyValueSerialization.deserialize(
+                                RecordPart.VALUE,
+                                values,
+                                topic,
+                                it.partition(),
+                                it.offset(),
+                                it.value())),
+                    system())));
       } finally {
         ends.stop();
         reader.stop();

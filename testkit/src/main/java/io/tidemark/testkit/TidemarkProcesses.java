@@ -7,6 +7,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.TidemarkClient;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.testkit.internal.nodes.ApplicationLaunchSpec;
 import io.tidemark.testkit.internal.nodes.ApplicationNodes;
 import io.tidemark.testkit.internal.nodes.ConditionPoller;
@@ -181,7 +182,7 @@ public final class TidemarkProcesses extends TestCluster {
       started.close();
     }
     if (own != null) {
-      InProcessNodes.await(own.getWhenTerminated());
+      InProcessNodes.await(ForeignStages.detachInline(own.getWhenTerminated()));
     }
   }
 

@@ -3,6 +3,7 @@ package io.tidemark.recipes.internal;
 import akka.actor.typed.ActorSystem;
 import akka.stream.KillSwitches;
 import akka.stream.SharedKillSwitch;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.machine.MachineRef;
 import java.util.HashMap;
 import java.util.Map;
@@ -39,9 +40,10 @@ public final class LockWaiters {
     }
     if (!watch.runs) {
       watch.runs = true;
-      lock.watch(new LockMachine.GetHead())
-          .via(watch.stop.flow())
-          .runForeach(head -> seen(watch, head.claim()), system)
+      ForeignStages.detach(
+              lock.watch(new LockMachine.GetHead())
+                  .via(watch.stop.flow())
+                  .runForeach(head -> seen(watch, head.claim()), system))
           .whenComplete((done, failure) -> ended(watch));
     }
   }

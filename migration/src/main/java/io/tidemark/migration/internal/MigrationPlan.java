@@ -7,6 +7,7 @@ import com.typesafe.config.Config;
 import io.tidemark.entities.internal.journal.JournalPlugin;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.migration.internal.journal.EventTagIndex;
 import io.tidemark.migration.internal.journal.GenericPluginJournal;
 import io.tidemark.migration.internal.journal.MigrationErrors;
@@ -67,10 +68,11 @@ public record MigrationPlan(
     /** The entities that the query plugin lists. JDBC leaves out those without undeleted events. */
     Set<String> listedIds(ActorSystem<?> system) {
       Set<String> all = new HashSet<>();
-      PersistenceQuery.get(system)
-          .getReadJournalFor(CurrentPersistenceIdsQuery.class, query)
-          .currentPersistenceIds()
-          .runForeach(all::add, system)
+      ForeignStages.detach(
+              PersistenceQuery.get(system)
+                  .getReadJournalFor(CurrentPersistenceIdsQuery.class, query)
+                  .currentPersistenceIds()
+                  .runForeach(all::add, system))
           .toCompletableFuture()
           .join();
       return all;

@@ -17,6 +17,7 @@ import io.tidemark.internal.channel.socket.ActorRefTable;
 import io.tidemark.internal.channel.socket.FrameBufferPool;
 import io.tidemark.internal.channel.socket.FramedConnection;
 import io.tidemark.internal.channel.socket.PortListener;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.replica.FetchRequest;
@@ -266,12 +267,13 @@ public final class DataChannels implements Extension, ActorMessageSender {
     /** By a selection, which reaches any incarnation of the node: see {@code BrokerActorLookup}. */
     @Override
     public void lookUp(NodeRoute route) {
-      Patterns.askWithReplyTo(
-              system
-                  .classicSystem()
-                  .actorSelection(node + "/system/" + ReplicaRequestReceiver.NAME),
-              replyTo -> new ReplicaMessage.Locate(Adapter.toTyped(replyTo)),
-              Duration.ofNanos(NodeRoute.HOLD_NANOS))
+      ForeignStages.detachInline(
+              Patterns.askWithReplyTo(
+                  system
+                      .classicSystem()
+                      .actorSelection(node + "/system/" + ReplicaRequestReceiver.NAME),
+                  replyTo -> new ReplicaMessage.Locate(Adapter.toTyped(replyTo)),
+                  Duration.ofNanos(NodeRoute.HOLD_NANOS)))
           .thenAcceptAsync(found -> route.located((ReplicaMessage.Located) found), background);
     }
 

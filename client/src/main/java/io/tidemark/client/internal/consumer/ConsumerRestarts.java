@@ -10,6 +10,7 @@ import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.client.internal.LoggerNames;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.serialization.SerializationException;
 import java.util.concurrent.CompletableFuture;
@@ -52,17 +53,25 @@ public final class ConsumerRestarts<C> {
   public static <T, C> Source<T, CompletionStage<ConsumerRestarts<C>>> source(
       RestartSettings settings, Supplier<Source<T, C>> consumer, Consumer<C> shutdown) {
     return Source.<T, ConsumerRestarts<C>>fromMaterializer(
-        (materializer, attributes) -> new ConsumerRestarts<>(shutdown).restart(settings, consumer));
+            (materializer, attributes) ->
+                new ConsumerRestarts<>(shutdown).restart(settings, consumer))
+        .mapMaterializedValue(ForeignStages::detach);
   }
 
   private <T> Source<T, ConsumerRestarts<C>> restart(
       RestartSettings settings, Supplier<Source<T, C>> consumer) {
     return RestartSource.onFailuresWithBackoff(
-            withoutWarning(settings), () -> consumer.get().watchTermination(this::started))
+            withoutWarning(settings),
+            () ->
+                consumer
+                    .get()
+                    .watchTermination(
+                        (control, end) -> started(control, ForeignStages.detach(end))))
         .via(kill.flow())
         .watchTermination(
             (notUsed, end) -> {
-              end.whenComplete((done, failure) -> streamEnded.complete(Done.getInstance()));
+              ForeignStages.detach(end)
+                  .whenComplete((done, failure) -> streamEnded.complete(Done.getInstance()));
               return this;
             });
   }

@@ -10,6 +10,7 @@ import akka.actor.typed.javadsl.Adapter;
 import akka.pattern.Patterns;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.wire.ActorSystemIdentity;
 import io.tidemark.internal.wire.BrokerActorLookup;
 import io.tidemark.internal.wire.BrokerMessage;
@@ -31,10 +32,7 @@ public final class ActorTransport implements BrokerTransport {
   private final BrokerActorLookup brokers;
   private final DataChannels channels;
 
-  /**
-   * Without an executor, the stage of an ask continues in the common pool. With one or two
-   * processors, that starts a thread for each answer, and the answering actor waits for it.
-   */
+  /** Runs the callbacks of an ask, so that the answering actor does not wait for them. */
   private final Executor answers;
 
   public ActorTransport(ActorSystem<?> system) {
@@ -57,8 +55,9 @@ public final class ActorTransport implements BrokerTransport {
     // First, because the broker may start between the two messages.
     CompletableFuture<Object> absence = absence(broker, address, timeout);
     CompletionStage<Object> answer =
-        Patterns.askWithReplyTo(
-            broker, replyTo -> question.apply(Adapter.toTyped(replyTo)), timeout);
+        ForeignStages.detachInline(
+            Patterns.askWithReplyTo(
+                broker, replyTo -> question.apply(Adapter.toTyped(replyTo)), timeout));
     return CompletableFuture.anyOf(
         answer.thenApplyAsync(ActorTransport::ofOwnCluster, answers).toCompletableFuture(),
         absence);
@@ -88,7 +87,7 @@ public final class ActorTransport implements BrokerTransport {
   private CompletableFuture<Object> absence(
       ActorSelection broker, String address, Duration timeout) {
     CompletableFuture<Object> absence = new CompletableFuture<>();
-    Patterns.ask(broker, new Identify(address), timeout)
+    ForeignStages.detachInline(Patterns.ask(broker, new Identify(address), timeout))
         .thenAcceptAsync(
             found -> {
               if (((ActorIdentity) found).getActorRef().isEmpty()) {

@@ -13,6 +13,7 @@ import akka.dispatch.UnboundedMailbox;
 import akka.pattern.Patterns;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.quorum.ClusterIdentityCheck;
@@ -105,13 +106,14 @@ public final class JoinGuardMailbox
     }
 
     private CompletionStage<Boolean> ask(String joiner, ClusterIdentityCheck own) {
-      return Patterns.ask(system.actorSelection(joiner), new Identify(own.self().encode()), ANSWER)
-          .thenApplyAsync(
+      return ForeignStages.detachInline(
+              Patterns.ask(
+                  system.actorSelection(joiner), new Identify(own.self().encode()), ANSWER))
+          .thenApply(
               reply ->
                   reply instanceof byte[] peer
                       ? accepts(own, peer, false)
-                      : reply instanceof ActorIdentity,
-              Runnable::run);
+                      : reply instanceof ActorIdentity);
     }
 
     void answer(byte[] member, ActorRef replyTo) {

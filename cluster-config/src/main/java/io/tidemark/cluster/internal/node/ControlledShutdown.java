@@ -7,6 +7,7 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.AskPattern;
 import io.tidemark.internal.broker.actor.BrokerActor;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
@@ -67,12 +68,12 @@ final class ControlledShutdown {
   CompletionStage<Done> run(BooleanSupplier isLast) {
     long since = System.nanoTime();
     CompletableFuture<Outcome> end = new CompletableFuture<>();
-    AskPattern.<NodeActor.Command, BrokerActor.Left>ask(
-            node, NodeActor.Leave::new, timeout, system.scheduler())
-        .whenCompleteAsync(
+    ForeignStages.detachInline(
+            AskPattern.<NodeActor.Command, BrokerActor.Left>ask(
+                node, NodeActor.Leave::new, timeout, system.scheduler()))
+        .whenComplete(
             (left, failure) ->
-                end.complete(failure == null ? Outcome.HANDED_OVER : Outcome.UNANSWERED),
-            Runnable::run);
+                end.complete(failure == null ? Outcome.HANDED_OVER : Outcome.UNANSWERED));
     Cancellable polling =
         system
             .scheduler()

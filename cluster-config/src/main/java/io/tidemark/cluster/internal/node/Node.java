@@ -44,6 +44,7 @@ import io.tidemark.internal.channel.ConnectionsExtension;
 import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.internal.channel.LimitingProxies;
 import io.tidemark.internal.clock.actor.ClusterClock;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.journal.LocalStorage;
 import io.tidemark.internal.journal.directory.ClockCheckpoint;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -224,14 +225,12 @@ public final class Node implements Extension {
         settings.brokerId(),
         broker,
         security.authorization() ? registered : CompletableFuture.completedFuture(null));
-    system
-        .getWhenTerminated()
-        .thenRunAsync(
+    ForeignStages.detachInline(system.getWhenTerminated())
+        .thenRun(
             () ->
                 ready.completeExceptionally(
                     new IllegalStateException(
-                        "Node %s has ended before it was ready".formatted(settings.brokerId()))),
-            Runnable::run);
+                        "Node %s has ended before it was ready".formatted(settings.brokerId()))));
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeClusterShutdown(),

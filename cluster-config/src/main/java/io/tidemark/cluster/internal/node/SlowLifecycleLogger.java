@@ -3,6 +3,7 @@ package io.tidemark.cluster.internal.node;
 import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.retry.Backoff;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
@@ -52,7 +53,7 @@ final class SlowLifecycleLogger {
     this.failureMonitor = FatalFailureMonitor.get(system);
     this.brokerId = brokerId;
     this.initialDelay = initialDelay;
-    system.getWhenTerminated().thenRunAsync(terminated::countDown, Runnable::run);
+    ForeignStages.detachInline(system.getWhenTerminated()).thenRun(terminated::countDown);
     CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
     PHASES.forEach((phase, what) -> shutdown.addTask(phase, "tidemark-log", () -> stopping(what)));
     follow("starting", () -> isStopping.get() ? null : start.get());

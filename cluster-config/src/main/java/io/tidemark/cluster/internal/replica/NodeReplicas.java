@@ -10,6 +10,7 @@ import io.tidemark.internal.backup.actor.BackupActor;
 import io.tidemark.internal.backup.actor.BackupStores;
 import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.internal.controller.actor.ControllerReplica;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.journal.LocalStorage;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -175,7 +176,7 @@ public final class NodeReplicas {
             archive == null ? null : archive.store(),
             system.settings().config(),
             system.classicSystem().dispatchers().lookup("tidemark.read-ahead-dispatcher"));
-    system.getWhenTerminated().thenRunAsync(stores::close, Runnable::run);
+    ForeignStages.detachInline(system.getWhenTerminated()).thenRun(stores::close);
     BackupActor.Setup backups =
         new BackupActor.Setup(settings.backup(), stores, peers, metadataCache.process());
     PartitionReplica.NodeContext replicas =

@@ -11,6 +11,7 @@ import akka.cluster.MemberStatus;
 import akka.cluster.sharding.ShardRegion;
 import akka.pattern.Patterns;
 import io.tidemark.cluster.internal.HostSettingsCheck;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -40,15 +41,15 @@ final class ReplicaCoordinator {
     // An unregistered region answers by itself, so waiting causes no network traffic.
     return poll(
         registered ->
-            Patterns.ask(region, ShardRegion.getCurrentRegionsInstance(), TIMEOUT)
-                .thenAcceptAsync(
+            ForeignStages.detachInline(
+                    Patterns.ask(region, ShardRegion.getCurrentRegionsInstance(), TIMEOUT))
+                .thenAccept(
                     reply -> {
                       if (reply instanceof ShardRegion.CurrentRegions current
                           && current.getRegions().contains(cluster.selfAddress())) {
                         registered.complete(Done.getInstance());
                       }
-                    },
-                    Runnable::run));
+                    }));
   }
 
   /**
@@ -79,9 +80,7 @@ final class ReplicaCoordinator {
     }
     // Akka does not wait on a single node.
     if (nodes > 1) {
-      system
-          .actorSelection(manager + "/singleton")
-          .resolveOne(TIMEOUT)
+      ForeignStages.detachInline(system.actorSelection(manager + "/singleton").resolveOne(TIMEOUT))
           .thenRun(() -> found.complete(Done.getInstance()));
     }
   }

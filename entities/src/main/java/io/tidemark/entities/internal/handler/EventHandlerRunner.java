@@ -20,6 +20,7 @@ import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.QueryStartPosition;
 import io.tidemark.entities.internal.reader.ScanResult;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
+import io.tidemark.internal.dispatch.ForeignStages;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -118,7 +119,7 @@ public final class EventHandlerRunner<E, R> {
             })
         .watchTermination(
             (started, ended) -> {
-              ended.whenComplete((done, failure) -> run.stop());
+              ForeignStages.detach(ended).whenComplete((done, failure) -> run.stop());
               return started;
             });
   }

@@ -10,6 +10,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
@@ -44,7 +45,8 @@ public final class ReaderRestarter {
                               FatalFailureMonitor.get(materializer.system())))
                   .watchTermination(
                       (started, ended) -> {
-                        ended.whenComplete((done, failure) -> failures.clear(what));
+                        ForeignStages.detach(ended)
+                            .whenComplete((done, failure) -> failures.clear(what));
                         return started;
                       });
             })
@@ -56,7 +58,9 @@ public final class ReaderRestarter {
     return Behaviors.setup(
         context -> {
           Materializer run = Materializer.createMaterializer(context);
-          context.pipeToSelf(endless.run(run), (done, failure) -> new Ended(run, failure));
+          context.pipeToSelf(
+              ForeignStages.detachInline(endless.run(run)),
+              (done, failure) -> new Ended(run, failure));
           return Behaviors.receiveMessage(
               message -> {
                 if (message instanceof Ended it && it.run().equals(run)) {
@@ -76,13 +80,14 @@ public final class ReaderRestarter {
     return Source.lazySource(() -> source.get().mapMaterializedValue(it -> NotUsed.getInstance()))
         .watchTermination(
             (started, ended) ->
-                ended.whenComplete(
-                    (done, failure) -> {
-                      if (failure != null && !node.isEnding() && !isShutdown(failure)) {
-                        LOG.warn("{} has failed, and restarts at its offset", what, failure);
-                        failures.reportBriefly(what, failure);
-                      }
-                    }));
+                ForeignStages.detach(ended)
+                    .whenComplete(
+                        (done, failure) -> {
+                          if (failure != null && !node.isEnding() && !isShutdown(failure)) {
+                            LOG.warn("{} has failed, and restarts at its offset", what, failure);
+                            failures.reportBriefly(what, failure);
+                          }
+                        }));
   }
 
   private static boolean isShutdown(Throwable failure) {

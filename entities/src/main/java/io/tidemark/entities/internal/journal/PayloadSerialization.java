@@ -11,6 +11,7 @@ import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
+import io.tidemark.internal.dispatch.ForeignStages;
 import java.io.NotSerializableException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -88,7 +89,7 @@ public final class PayloadSerialization {
   private <T> CompletionStage<T> limited(Supplier<Future<T>> call) {
     Future<T> result =
         Serialization$.MODULE$.withTransportInformation(serialization.system(), call::get);
-    return FutureConverters.asJava(result)
+    return ForeignStages.detach(FutureConverters.asJava(result))
         .toCompletableFuture()
         .copy()
         .orTimeout(ASYNC_TIMEOUT_SECONDS, TimeUnit.SECONDS);

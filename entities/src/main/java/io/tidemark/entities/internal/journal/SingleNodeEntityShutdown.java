@@ -14,6 +14,7 @@ import akka.cluster.singleton.ClusterSingletonManager;
 import akka.pattern.Patterns;
 import akka.stream.javadsl.Source;
 import io.tidemark.cluster.internal.replica.ReplicaSharding;
+import io.tidemark.internal.dispatch.ForeignStages;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -50,10 +51,11 @@ final class SingleNodeEntityShutdown {
                 .filter(type -> !type.equals(ReplicaSharding.KEY.name()))
                 .map(
                     type ->
-                        Patterns.gracefulStop(
-                            sharding.shardRegion(type),
-                            timeout,
-                            ShardRegion.gracefulShutdownInstance()))
+                        ForeignStages.detach(
+                            Patterns.gracefulStop(
+                                sharding.shardRegion(type),
+                                timeout,
+                                ShardRegion.gracefulShutdownInstance())))
                 .toList())
         .thenCompose(stopped -> PayloadSerialization.all(stopSingletons(system, root).toList()))
         .thenApply(stopped -> Done.getInstance());
@@ -74,7 +76,10 @@ final class SingleNodeEntityShutdown {
     // The manager's other child has no name.
     return children
         .filter(it -> !it.path().name().startsWith("$"))
-        .map(it -> Source.never().watch(it).run(system).exceptionally(ended -> Done.getInstance()));
+        .map(
+            it ->
+                ForeignStages.detach(Source.never().watch(it).run(system))
+                    .exceptionally(ended -> Done.getInstance()));
   }
 
   private static boolean is(ActorRefWithCell actor, Class<?> type) {

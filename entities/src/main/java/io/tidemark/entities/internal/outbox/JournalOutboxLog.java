@@ -15,6 +15,7 @@ import io.tidemark.cluster.internal.journal.store.ReaderEntityTypeCheck;
 import io.tidemark.entities.internal.handler.EventHandlerRunner;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
+import io.tidemark.internal.dispatch.ForeignStages;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -59,13 +60,14 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
   }
 
   public CompletionStage<Done> forgetType(String reader) {
-    return Source.range(0, partitions() - 1)
-        .mapAsync(
-            partitions(),
-            partition ->
-                stores.call(
-                    it -> new ReaderEntityTypeCheck(it.streams(), reader, partition).forget()))
-        .run(system());
+    return ForeignStages.detach(
+        Source.range(0, partitions() - 1)
+            .mapAsync(
+                partitions(),
+                partition ->
+                    stores.call(
+                        it -> new ReaderEntityTypeCheck(it.streams(), reader, partition).forget()))
+            .run(system()));
   }
 
   public Source<Read, NotUsed> read(

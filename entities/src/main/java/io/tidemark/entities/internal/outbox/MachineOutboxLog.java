@@ -17,6 +17,7 @@ import io.tidemark.entities.internal.handler.EventRetrier.Status;
 import io.tidemark.entities.internal.handler.ReaderRestarter;
 import io.tidemark.entities.internal.handler.SerialHandlerInvoker;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.stream.StreamLinkHeader;
 import io.tidemark.machine.internal.OutboxClient;
 import io.tidemark.machine.internal.StartedMachineType;
@@ -124,11 +125,12 @@ public final class MachineOutboxLog implements OutboxLog {
         .mapAsync(1, record -> handle(retrier, record, messages))
         .watchTermination(
             (started, ended) -> {
-              ended.whenComplete(
-                  (done, failure) -> {
-                    retrier.stop();
-                    reader.thenAccept(PartitionReader::stop);
-                  });
+              ForeignStages.detach(ended)
+                  .whenComplete(
+                      (done, failure) -> {
+                        retrier.stop();
+                        reader.thenAccept(PartitionReader::stop);
+                      });
               return started;
             });
   }

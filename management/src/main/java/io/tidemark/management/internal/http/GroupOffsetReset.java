@@ -8,6 +8,7 @@ import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.RequiredPermission;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -43,7 +44,7 @@ final class GroupOffsetReset {
             group ->
                 Source.from(partitionsOf(request, group))
                     .mapAsync(PARALLELISM, it -> offsetOf(client, it, target))
-                    .runWith(Sink.seq(), request.node().system()))
+                    .runWith(ForeignStages.detachSink(Sink.seq()), request.node().system()))
         .thenCompose(
             found ->
                 client

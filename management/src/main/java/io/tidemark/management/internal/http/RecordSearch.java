@@ -13,6 +13,7 @@ import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.replica.actor.LogAccess;
 import io.tidemark.machine.internal.core.model.StoredValueFormatter;
 import java.nio.ByteBuffer;
@@ -115,7 +116,7 @@ final class RecordSearch {
             })
         .take(MAX_RECORDS)
         .map(it -> show(it.orElseThrow()))
-        .toMat(Sink.seq(), Keep.right())
+        .toMat(ForeignStages.detachSink(Sink.seq()), Keep.right())
         .addAttributes(ActorAttributes.dispatcher(LogAccess.CLIENT_DISPATCHER))
         .run(system)
         // The stream may have looked at a record beyond the last one that it took.

@@ -11,6 +11,7 @@ import akka.pattern.Patterns;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.wire.ControlMessage;
 import io.tidemark.management.internal.status.NodeObservation;
@@ -124,8 +125,8 @@ final class NodeReportServer extends AbstractActor {
   /** Returns how far the server's clock is ahead. */
   private static CompletionStage<Long> fetch(
       ActorSelection server, long report, ByteArrayOutputStream bytes) {
-    return Patterns.ask(server, new Read(report, bytes.size()), ANSWER)
-        .thenComposeAsync(
+    return ForeignStages.detachInline(Patterns.ask(server, new Read(report, bytes.size()), ANSWER))
+        .thenCompose(
             answer -> {
               Part part = (Part) answer;
               bytes.writeBytes(part.bytes());
@@ -133,8 +134,7 @@ final class NodeReportServer extends AbstractActor {
               return bytes.size() < part.totalBytes()
                   ? fetch(server, part.report(), bytes)
                   : CompletableFuture.completedFuture(Math.abs(ahead) < CLOCK_ERROR_MS ? 0 : ahead);
-            },
-            Runnable::run);
+            });
   }
 
   private static byte[] encode(NodeReport report) {

@@ -5,6 +5,7 @@ import akka.actor.typed.javadsl.Adapter;
 import akka.pattern.Patterns;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.PartitionDescription;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.wire.BrokerActorLookup;
 import io.tidemark.internal.wire.BrokerMessage;
@@ -47,11 +48,12 @@ final class ReplicaProbe {
   }
 
   private CompletableFuture<Described> ask(String address, PartitionId partition) {
-    return Patterns.askWithReplyTo(
-            brokers.at(address),
-            replyTo -> new BrokerMessage.DescribeReplica(partition, Adapter.toTyped(replyTo)),
-            TIMEOUT)
-        .thenApplyAsync(Described.class::cast, Runnable::run)
+    return ForeignStages.detachInline(
+            Patterns.askWithReplyTo(
+                brokers.at(address),
+                replyTo -> new BrokerMessage.DescribeReplica(partition, Adapter.toTyped(replyTo)),
+                TIMEOUT))
+        .thenApply(Described.class::cast)
         .toCompletableFuture();
   }
 }

@@ -6,6 +6,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.management.internal.status.GroupLagTracker.Content;
 import io.tidemark.management.internal.status.GroupLagTracker.Range;
 import java.time.Duration;
@@ -31,7 +32,7 @@ final class UnreadRecordsProbe {
     this.waiting =
         Source.<Range>queue(MAX_WAITING)
             .mapAsyncUnordered(PARALLELISM, this::scanRange)
-            .to(Sink.ignore())
+            .to(ForeignStages.detachSink(Sink.ignore()))
             .run(node.system());
   }
 
@@ -79,7 +80,7 @@ final class UnreadRecordsProbe {
     return reader
         .source(Math.max(first, range.from()), Math.min(stable, range.until()))
         .completionTimeout(TIMEOUT)
-        .runWith(Sink.headOption(), node.system())
+        .runWith(ForeignStages.detachSink(Sink.headOption()), node.system())
         .thenApply(record -> record.isPresent() ? Content.RECORDS : otherwise);
   }
 }

@@ -7,6 +7,7 @@ import akka.persistence.query.PersistenceQuery;
 import akka.persistence.query.javadsl.CurrentEventsByTagQuery;
 import akka.persistence.query.javadsl.ReadJournal;
 import akka.stream.javadsl.Source;
+import io.tidemark.internal.dispatch.ForeignStages;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
@@ -30,13 +31,14 @@ public final class EventTagIndex {
   public static CompletionStage<EventTagIndex> read(
       ActorSystem<?> system, String query, Set<String> tags) {
     EventTagIndex found = new EventTagIndex();
-    return Source.from(tags)
-        .flatMapConcat(
-            tag ->
-                byTag(system, query)
-                    .currentEventsByTag(tag, Offset.noOffset())
-                    .map(it -> found.add(it.persistenceId(), it.sequenceNr(), tag)))
-        .run(system)
+    return ForeignStages.detach(
+            Source.from(tags)
+                .flatMapConcat(
+                    tag ->
+                        byTag(system, query)
+                            .currentEventsByTag(tag, Offset.noOffset())
+                            .map(it -> found.add(it.persistenceId(), it.sequenceNr(), tag)))
+                .run(system))
         .thenApply(done -> found);
   }
 

@@ -28,6 +28,7 @@ import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.journal.DurableStateOperations;
 import io.tidemark.entities.internal.journal.JournalPlugin;
 import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.internal.dispatch.ForeignStages;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -140,7 +141,9 @@ public final class PersistencePluginClient {
         DurableStateStoreRegistry.get(system)
             .getDurableStateStoreFor(DurableStateStore.class, stateStoreId);
     CompletableFuture<GetObjectResult<?>> result = new CompletableFuture<>();
-    store.getObject(id).thenApply(result::complete).exceptionally(result::completeExceptionally);
+    ForeignStages.detach(store.getObject(id))
+        .thenApply(result::complete)
+        .exceptionally(result::completeExceptionally);
     return await(id, stateStoreId, result.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
   }
 

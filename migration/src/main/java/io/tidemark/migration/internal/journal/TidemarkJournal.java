@@ -18,6 +18,7 @@ import io.tidemark.cluster.internal.journal.store.SnapshotStore;
 import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
 import io.tidemark.cluster.internal.journal.store.StateStore;
 import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.stream.StreamLinkHeader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -303,7 +304,10 @@ public final class TidemarkJournal implements StoredJournal {
     return ResultCursor.flatten(
         ResultCursor.of(
             () -> {
-              var page = hasEnded[0] ? null : await(it -> pages.pull()).orElse(null);
+              var page =
+                  hasEnded[0]
+                      ? null
+                      : await(it -> ForeignStages.detachInline(pages.pull())).orElse(null);
               hasEnded[0] = page == null;
               return page;
             },

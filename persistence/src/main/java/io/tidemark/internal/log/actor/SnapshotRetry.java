@@ -7,6 +7,7 @@ import akka.persistence.SaveSnapshotFailure;
 import akka.persistence.SnapshotMetadata;
 import akka.persistence.SnapshotProtocol.SaveSnapshot;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.log.LogState;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -26,16 +27,16 @@ final class SnapshotRetry {
       LogState state, String persistenceId, String snapshotStore, ActorSystem<?> system) {
     SnapshotMetadata metadata =
         new SnapshotMetadata(persistenceId, state.sequenceNr(), System.currentTimeMillis());
-    return Patterns.ask(
-            Persistence.get(system.classicSystem())
-                .snapshotStoreFor(snapshotStore, ConfigFactory.empty()),
-            new SaveSnapshot(metadata, state),
-            REPLY_TIMEOUT)
-        .thenComposeAsync(
+    return ForeignStages.detachInline(
+            Patterns.ask(
+                Persistence.get(system.classicSystem())
+                    .snapshotStoreFor(snapshotStore, ConfigFactory.empty()),
+                new SaveSnapshot(metadata, state),
+                REPLY_TIMEOUT))
+        .thenCompose(
             answer ->
                 answer instanceof SaveSnapshotFailure failure
                     ? CompletableFuture.failedFuture(failure.cause())
-                    : CompletableFuture.completedFuture(answer),
-            Runnable::run);
+                    : CompletableFuture.completedFuture(answer));
   }
 }

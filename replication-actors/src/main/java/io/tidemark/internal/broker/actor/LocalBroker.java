@@ -10,6 +10,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.broker.access.BrokerStatus;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
@@ -247,14 +248,15 @@ public final class LocalBroker implements BrokerApi {
    */
   private <A> void describe(
       Function<ActorRef<A>, BrokerMessage> question, Consumer<Optional<A>> answer) {
-    AskPattern.<Object, A>ask(
-            system.ignoreRef(),
-            replyTo -> {
-              broker.accept(question.apply(replyTo));
-              return replyTo;
-            },
-            DESCRIBE,
-            system.scheduler())
+    ForeignStages.detachInline(
+            AskPattern.<Object, A>ask(
+                system.ignoreRef(),
+                replyTo -> {
+                  broker.accept(question.apply(replyTo));
+                  return replyTo;
+                },
+                DESCRIBE,
+                system.scheduler()))
         .whenCompleteAsync(
             (found, silence) -> guarded(answer).accept(Optional.ofNullable(found)), threads);
   }

@@ -9,6 +9,7 @@ import akka.pattern.Patterns;
 import io.tidemark.internal.controller.decision.ControllerEffect;
 import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.member.ControllerPort;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
@@ -91,11 +92,13 @@ final class QuorumTransport implements ControllerPort.Network {
   /** Asks a broker where its replica ends. The controller asks again if no answer arrives. */
   @Override
   public void askLogEnd(ControllerEffect.AskLogEnd ask) {
-    Patterns.askWithReplyTo(
-            at(ask.broker().address(), broker.path().toStringWithoutAddress()),
-            replyTo -> new BrokerMessage.DescribeReplica(ask.partition(), Adapter.toTyped(replyTo)),
-            LOG_END_ANSWER)
-        .thenApplyAsync(ReplicaMessage.Described.class::cast, Runnable::run)
+    ForeignStages.detachInline(
+            Patterns.askWithReplyTo(
+                at(ask.broker().address(), broker.path().toStringWithoutAddress()),
+                replyTo ->
+                    new BrokerMessage.DescribeReplica(ask.partition(), Adapter.toTyped(replyTo)),
+                LOG_END_ANSWER))
+        .thenApply(ReplicaMessage.Described.class::cast)
         .thenApply(end -> new LogEnd(ask.answer(end.lastEpoch(), end.endOffset())))
         .thenAccept(context.getSelf()::tell);
   }

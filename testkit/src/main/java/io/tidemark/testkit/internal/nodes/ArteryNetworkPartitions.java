@@ -10,6 +10,7 @@ import akka.remote.testkit.Direction;
 import akka.remote.testkit.SetThrottle;
 import akka.remote.testkit.ThrottleMode;
 import akka.remote.testkit.Unthrottled;
+import io.tidemark.internal.dispatch.ForeignStages;
 import java.util.concurrent.CompletionStage;
 import scala.jdk.javaapi.FutureConverters;
 
@@ -32,7 +33,8 @@ final class ArteryNetworkPartitions {
   private static CompletionStage<Object> set(ActorSystem<?> from, Address to, ThrottleMode mode) {
     ExtendedActorSystem system = (ExtendedActorSystem) from.classicSystem();
     RemoteTransport transport = ((RemoteActorRefProvider) system.provider()).transport();
-    return FutureConverters.asJava(
-        transport.managementCommand(new SetThrottle(to, Direction.bothDirection(), mode)));
+    return ForeignStages.detach(
+        FutureConverters.asJava(
+            transport.managementCommand(new SetThrottle(to, Direction.bothDirection(), mode))));
   }
 }

@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.text.EscapingLogger;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -202,7 +203,8 @@ public final class InProcessNodes {
       system.terminate();
       throw e;
     }
-    system.getWhenTerminated().whenComplete((done, failure) -> ended(id, system));
+    ForeignStages.detach(system.getWhenTerminated())
+        .whenComplete((done, failure) -> ended(id, system));
     return system;
   }
 
@@ -295,14 +297,14 @@ public final class InProcessNodes {
   public void kill(int id) {
     ActorSystem<Void> system = remove(id);
     system.terminate();
-    await(system.getWhenTerminated());
+    await(ForeignStages.detachInline(system.getWhenTerminated()));
   }
 
   public void stop(int id) {
     ActorSystem<Void> system = remove(id);
     // The phases never finish if the node has failed, and ends by itself meanwhile.
     CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.jvmExitReason());
-    await(system.getWhenTerminated());
+    await(ForeignStages.detachInline(system.getWhenTerminated()));
   }
 
   public void killAll() {
@@ -312,7 +314,7 @@ public final class InProcessNodes {
       running.clear();
     }
     ending.forEach(ActorSystem::terminate);
-    ending.forEach(system -> await(system.getWhenTerminated()));
+    ending.forEach(system -> await(ForeignStages.detachInline(system.getWhenTerminated())));
   }
 
   public void cut(int one, int other) {

@@ -1,6 +1,7 @@
 package io.tidemark.testkit.internal.nodes;
 
 import io.tidemark.cluster.internal.Directions;
+import io.tidemark.internal.dispatch.ForeignStages;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -31,8 +32,9 @@ final class ArteryNetworkPartitions {
       ActorSystem<?> from, Address to, ThrottlerTransportAdapter.ThrottleMode mode) {
     ExtendedActorSystem system = (ExtendedActorSystem) from.classicSystem();
     RemoteTransport transport = ((RemoteActorRefProvider) system.provider()).transport();
-    return FutureConverters.asJava(
-        transport.managementCommand(
-            new ThrottlerTransportAdapter.SetThrottle(to, Directions.BOTH, mode)));
+    return ForeignStages.detach(
+        FutureConverters.asJava(
+            transport.managementCommand(
+                new ThrottlerTransportAdapter.SetThrottle(to, Directions.BOTH, mode))));
   }
 }
