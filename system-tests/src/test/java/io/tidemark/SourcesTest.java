@@ -160,6 +160,7 @@ class SourcesTest {
             "entities.internal.failover.FastFailover",
             "internal.log.actor.LogRecoveryPermits",
             "management.internal.monitor.NodeReportServer",
+            "entities.internal.failover.LateNodeStarter",
             // The downing provider's actor restarts, as it does under Akka's own supervision.
             "entities.internal.failover.DowningProviderSwitch",
             // It lives for one call.

@@ -67,7 +67,7 @@ public final class AutoStartPolicy {
     return isTestPlugin(config.getString("akka.persistence.journal.plugin"));
   }
 
-  static boolean isClustered(Config config) {
+  public static boolean isClustered(Config config) {
     String provider = config.getString("akka.actor.provider");
     return provider.equals("cluster") || provider.endsWith(".ClusterActorRefProvider");
   }

@@ -1,99 +1,111 @@
 package io.tidemark.entities.internal.failover;
 
+import akka.actor.ActorCell;
 import akka.actor.ActorRef;
 import akka.actor.ActorRefWithCell;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.HashSet;
-import java.util.Map;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Pauses entities whose code has chosen a mailbox that does not check the lease.
+ * Pauses entities whose code has chosen a mailbox that does not check the lease. This class is
+ * thread-safe.
  *
- * <p>Akka offers no way to wrap such a mailbox. This class therefore looks at the first entity of
- * each shard and singleton manager. If that entity has not asked for one of our queues, its parent
- * is suspended, with all descendants, while the node has no lease. A timer does that, which is too
- * late after a pause of the whole process, so a warning tells the user how to close the gap.
+ * <p>Akka offers no way to wrap such a mailbox, so {@code LeaseCheckingDispatcher} has these actors
+ * suspended while the node has no lease. If neither an entity's mailbox nor its dispatcher checks
+ * the lease, nothing could stop it in time, and its shard or singleton is suspended permanently.
  */
 final class CustomMailboxGuard {
   private static final Logger LOG = EscapingLogger.of(CustomMailboxGuard.class);
 
-  /** The parents whose first entity has not been seen yet, with the name to use in a warning. */
-  private final Map<ActorRefWithCell, String> unchecked = new ConcurrentHashMap<>();
+  /** The shards and singleton managers whose first entity has not been seen yet. */
+  private final Set<ActorRefWithCell> unchecked = ConcurrentHashMap.newKeySet();
 
-  private final Set<ActorRefWithCell> guarded = new HashSet<>();
+  private final Set<ActorRefWithCell> running = new HashSet<>();
   private final Set<ActorRefWithCell> suspended = new HashSet<>();
-  private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
-  /** Any thread may call this. */
-  void parentCreated(ActorRefWithCell parent, String name) {
-    unchecked.put(parent, name);
+  /** The actors whose mailbox checks the lease. */
+  private final Set<ActorRef> wrapped = ConcurrentHashMap.newKeySet();
+
+  /** Stays false with the journal alone, which replaces no mailboxes and needs no lease. */
+  private volatile boolean active;
+
+  void mailboxCreated(ActorRef owner) {
+    wrapped.add(owner);
+    checksLease(owner);
   }
 
-  /** Called on any thread, before the actor appears among its parent's children. */
+  void mailboxClosed(ActorRef owner) {
+    wrapped.remove(owner);
+    unchecked.remove(owner);
+  }
+
+  boolean needsDispatcherCheck(ActorRef actor) {
+    return active && !wrapped.contains(actor);
+  }
+
+  void parentCreated(ActorRefWithCell parent) {
+    active = true;
+    unchecked.add(parent);
+  }
+
+  /** Records that the actor's mailbox or dispatcher checks the lease. */
   void checksLease(ActorRef actor) {
-    if (actor instanceof ActorRefWithCell entity
-        && isEntity(entity)
-        && entity.getParent() instanceof ActorRefWithCell parent) {
-      String name = unchecked.remove(parent);
-      if (name != null) {
-        checkDispatcher(entity, name);
+    if (actor instanceof ActorRefWithCell entity && EntityTree.isEntity(entity)) {
+      unchecked.remove(entity.getParent());
+      CustomDispatchers.entityStarts(entity);
+    }
+  }
+
+  synchronized void add(ActorRefWithCell actor) {
+    running.add(actor);
+  }
+
+  synchronized void remove(ActorRefWithCell actor) {
+    running.remove(actor);
+    suspended.remove(actor);
+  }
+
+  /** Reads the lease under the lock, so that an outdated answer cannot undo a newer one. */
+  synchronized void enforce(BooleanSupplier hasLease) {
+    boolean mayRun = hasLease.getAsBoolean();
+    for (ActorRefWithCell actor : List.copyOf(mayRun ? suspended : running)) {
+      if (mayRun && suspended.remove(actor)) {
+        running.add(actor);
+        actor.resume(null);
+      } else if (!mayRun && running.remove(actor)) {
+        suspended.add(actor);
+        actor.suspend();
       }
     }
   }
 
-  /** Only one actor may call this. */
-  void enforce(boolean mayRun) {
-    unchecked.keySet().removeIf(it -> it.underlying().isTerminated());
-    unchecked.keySet().forEach(this::inspect);
-    guarded.removeIf(it -> it.underlying().isTerminated());
-    suspended.retainAll(guarded);
-    for (ActorRefWithCell parent : guarded) {
-      if (!mayRun && suspended.add(parent)) {
-        parent.suspend();
-      } else if (mayRun && suspended.remove(parent)) {
-        parent.resume(null);
+  /** Suspends the parents of entities that check the lease nowhere, and logs the remedy. */
+  void refuseUnprotected() {
+    for (ActorRefWithCell parent : unchecked) {
+      for (ActorRef child : CollectionConverters.asJava(parent.children())) {
+        // A child is listed just before its dispatcher reports it, so ask the dispatcher itself.
+        if (EntityTree.isEntity(child)
+            && child instanceof ActorRefWithCell entity
+            && entity.underlying() instanceof ActorCell cell
+            && !(cell.dispatcher() instanceof ChecksLease)
+            && unchecked.remove(parent)) {
+          parent.suspend();
+          entity.suspend();
+          LOG.error(
+              "Fast failover refuses to run the entities of {}, because neither their custom mailbox nor their dispatcher {} checks the node's lease, so they could run on two nodes. In the mailbox's settings, rename mailbox-type to inner-mailbox-type, add mailbox-type = ${tidemark.entities.mailbox.mailbox-type}, and restart the node",
+              parent.path().toStringWithoutAddress(),
+              cell.dispatcher().id());
+        }
       }
     }
   }
 
-  private void inspect(ActorRefWithCell parent) {
-    for (ActorRef child : CollectionConverters.asJava(parent.children())) {
-      String name = isEntity(child) ? unchecked.remove(parent) : null;
-      if (name != null) {
-        guarded.add(parent);
-        checkDispatcher((ActorRefWithCell) child, name);
-        warnOnce(
-            "The entities of %s have a custom mailbox, which does not check the node's lease. They are paused when the lease ends, but after a pause of the whole process they can briefly run on two nodes. In the mailbox's settings, rename mailbox-type to inner-mailbox-type, and add mailbox-type = ${tidemark.entities.mailbox.mailbox-type}"
-                .formatted(name));
-      }
-    }
-  }
-
-  private void checkDispatcher(ActorRefWithCell entity, String name) {
-    String dispatcher = entity.underlying().props().dispatcher();
-    if (!dispatcher.equals("akka.actor.default-dispatcher")
-        && !DeepStackExecutor.runs(entity.underlying().system().settings().config(), dispatcher)) {
-      warnOnce(
-          "The entities of %s run on the dispatcher %s, whose threads have small stacks. A few hundred commands behind one slow write can crash the JVM, and streams that these entities start with the system's materializer do not wait for the lease. In the dispatcher's settings, add executor = ${tidemark.entities.dispatcher.executor}"
-              .formatted(name, dispatcher));
-    }
-  }
-
-  private void warnOnce(String message) {
-    if (warned.add(message)) {
-      LOG.warn(message);
-    }
-  }
-
-  /** Shards and singleton managers also have children that belong to Akka. */
-  private static boolean isEntity(ActorRef child) {
-    String name = child.path().name();
-    return !name.startsWith("$")
-        && !name.startsWith("RememberEntit")
-        && !name.equals("HandOffStopper");
-  }
+  /** Marks a dispatcher that can check the lease before each message. */
+  interface ChecksLease {}
 }

@@ -11,13 +11,15 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Shares the current failover decisions of a node with its mailboxes. Above all, it says whether
  * entities may handle messages, which {@link EntityMailbox} asks before each message.
  *
  * <p>A unit test may load the application's settings without running a node. Nobody would obtain a
- * lease there, so the gate stays open until a node starts and enables it.
+ * lease there, so the gate stays open until a node starts or {@code LateNodeStarter} sees another
+ * member.
  */
 public final class EntityLeaseGate implements Extension {
   static final String STABLE_AFTER = "akka.cluster.split-brain-resolver.stable-after";
@@ -38,6 +40,7 @@ public final class EntityLeaseGate implements Extension {
   }
 
   private final CustomMailboxGuard customMailboxes = new CustomMailboxGuard();
+  private final AtomicBoolean lateStartClaimed = new AtomicBoolean();
   private final Set<ActorRef> waiting = ConcurrentHashMap.newKeySet();
 
   /** In the time of {@link System#nanoTime}. */
@@ -61,6 +64,11 @@ public final class EntityLeaseGate implements Extension {
 
   void enable() {
     enabled = true;
+  }
+
+  /** Returns true at most once, and only if no node has started. */
+  boolean claimLateStart() {
+    return !enabled && !lateStartClaimed.getAndSet(true);
   }
 
   boolean isEnabled() {
@@ -100,6 +108,7 @@ public final class EntityLeaseGate implements Extension {
 
   void openUntil(long nanoTime) {
     closesAt = nanoTime;
+    customMailboxes.enforce(this::isOpen);
     if (!waiting.isEmpty() && isOpen()) {
       for (Iterator<ActorRef> all = waiting.iterator(); all.hasNext(); ) {
         ActorRef actor = all.next();

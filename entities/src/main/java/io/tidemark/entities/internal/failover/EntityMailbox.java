@@ -71,7 +71,7 @@ public final class EntityMailbox
       this.owner = owner;
       this.gate = gate;
       this.queue = queue;
-      gate.customMailboxes().checksLease(owner);
+      gate.customMailboxes().mailboxCreated(owner);
     }
 
     @Override
@@ -108,6 +108,7 @@ public final class EntityMailbox
 
     @Override
     public void cleanUp(ActorRef actor, MessageQueue deadLetters) {
+      gate.customMailboxes().mailboxClosed(owner);
       queue.cleanUp(actor, deadLetters);
     }
   }

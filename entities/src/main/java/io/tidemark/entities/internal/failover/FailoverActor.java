@@ -199,17 +199,16 @@ final class FailoverActor extends AbstractActorWithTimers {
   }
 
   private void timePassed() {
+    gate.customMailboxes().refuseUnprotected();
     if (cluster.isTerminated()) {
       // The actor system can outlive its membership, but its entities now belong to other nodes.
       gate.end();
-      gate.customMailboxes().enforce(false);
       return;
     }
     ClusterMembershipView view = membership.read();
     perform(core.timePassed(view, now()));
     provider.follow(core.rule());
     gate.openUntil(origin + Math.max(-1, core.leaseEndsAt()));
-    gate.customMailboxes().enforce(gate.isOpen());
     gate.othersAreReady(core.ready(view));
     times.takeComplete().forEach(it -> FailoverReporter.report(it, tidemark.failovers()));
   }

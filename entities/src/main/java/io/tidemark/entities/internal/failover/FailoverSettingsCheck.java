@@ -97,7 +97,7 @@ final class FailoverSettingsCheck {
 
   /**
    * Returns a warning for each setting that leaves some actors without the lease or large stacks.
-   * {@link CustomMailboxGuard} checks an entity's own mailbox and dispatcher when it starts.
+   * {@link CustomMailboxGuard} checks an entity's own mailbox when it starts.
    *
    * @param deployer Akka's own lookup, because one deployment can hide another
    */
@@ -133,7 +133,7 @@ final class FailoverSettingsCheck {
         List<String> coordinator = List.of("sharding", names.get(1), "singleton", "coordinator");
         if (!lookUp(deployer, coordinator).mailbox().equals(COORDINATOR_MAILBOX)) {
           warnings.add(
-              "The shard coordinator at /%s can move shards before their node has stopped them. In akka.actor.deployment, give that path mailbox = %s"
+              "The shard coordinator at /%s can give shards to nodes without a lease. In akka.actor.deployment, give that path mailbox = %s"
                   .formatted(String.join("/", coordinator), COORDINATOR_MAILBOX));
         }
       }

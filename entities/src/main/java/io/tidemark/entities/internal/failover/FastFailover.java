@@ -31,6 +31,7 @@ public final class FastFailover extends AbstractExtensionId<FastFailover.Started
   @Override
   public Started createExtension(ExtendedActorSystem system) {
     NodeStartHooks.of(system).add(() -> start(system));
+    LateNodeStarter.watch(system);
     return new Started();
   }
 

@@ -17,16 +17,18 @@ import com.typesafe.config.ConfigValueFactory;
  * looks its dispatcher up on the entity's thread, and has no other link between the two. {@link
  * InheritedMailbox.ForStreams} recognizes such a stream by its dispatcher.
  */
-public final class InheritedDispatcher extends MessageDispatcherConfigurator {
+public final class InheritedDispatcher extends MessageDispatcherConfigurator
+    implements CustomDispatchers.Owner {
   static final String ID = "tidemark.entities.children";
 
+  private final CustomDispatchers custom = new CustomDispatchers();
   private final MessageDispatcher usual;
   private final MessageDispatcher forEntities;
 
-  /** Made by Akka, also for each other dispatcher that names no type. Those stay as they are. */
+  /** Made by Akka, also for each other dispatcher that names no type. Those keep their threads. */
   public InheritedDispatcher(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
-    usual = new DispatcherConfigurator(config, prerequisites).dispatcher();
+    usual = new LeaseCheckingDispatcher(this, this);
     Config likeEntities =
         prerequisites
             .settings()
@@ -36,12 +38,18 @@ public final class InheritedDispatcher extends MessageDispatcherConfigurator {
             .withFallback(config);
     forEntities =
         config.getString("id").equals(Dispatchers.DefaultDispatcherId())
-            ? new DispatcherConfigurator(likeEntities, prerequisites).dispatcher()
+            ? new LeaseCheckingDispatcher(
+                this, new DispatcherConfigurator(likeEntities, prerequisites))
             : usual;
   }
 
   @Override
   public MessageDispatcher dispatcher() {
-    return DeepStackExecutor.isCurrentThread() ? forEntities : usual;
+    return DeepStackExecutor.isCurrentThread() || custom.ownsCurrentThread() ? forEntities : usual;
+  }
+
+  @Override
+  public CustomDispatchers customDispatchers() {
+    return custom;
   }
 }

@@ -1,12 +1,15 @@
 package io.tidemark.entities.internal.failover;
 
+import static io.tidemark.entities.internal.failover.EntityTree.is;
+
 import akka.actor.ActorRef;
 import akka.actor.ActorRefWithCell;
 import akka.actor.ActorSystem;
+import akka.actor.ExtendedActorSystem;
 import akka.actor.RepointableActorRef;
-import akka.actor.RootActorPath;
 import akka.cluster.sharding.ClusterShardingGuardian;
 import akka.cluster.sharding.Shard;
+import akka.cluster.sharding.ShardCoordinator;
 import akka.cluster.singleton.ClusterSingletonManager;
 import akka.dispatch.MailboxType;
 import akka.dispatch.MessageQueue;
@@ -83,16 +86,17 @@ public abstract class InheritedMailbox
     if (isReplicatorOfSharding(actor)) {
       return new ReplicatorMessageQueue(system.get());
     }
-    if (is(actor, Shard.class) || is(actor, ClusterSingletonManager.class)) {
-      EntityLeaseGate gate = EntityLeaseGate.of(system.get());
-      if (gate.isEnabled() && hasEntities(actor)) {
-        ActorRef type = is(actor, Shard.class) ? actor.getParent() : actor;
-        gate.customMailboxes().parentCreated(actor, type.path().toStringWithoutAddress());
+    if (is(actor, ClusterSingletonManager.class)) {
+      // FastFailover is not loaded if the application has replaced Akka's library extensions.
+      LateNodeStarter.watch((ExtendedActorSystem) system.get());
+    }
+    if (EntityTree.hasEntities(actor)) {
+      EntityLeaseGate.of(system.get()).customMailboxes().parentCreated(actor);
+      if (is(actor, Shard.class)) {
+        return shardQueue(EntityLeaseGate.of(system.get()));
       }
     }
-    // Replicas need no margin, because each of them can run only on the node that has its disk.
-    if (is(actor, ClusterSingletonManager.class)
-        && !actor.path().name().equals(ReplicaSharding.KEY.name() + "Coordinator")) {
+    if (needsRemovalMargin(actor)) {
       return new RemovalMarginQueue(system.get());
     }
     MessageQueue queue = usual.create(owner, system);
@@ -102,22 +106,26 @@ public abstract class InheritedMailbox
   }
 
   boolean needsLease(ActorRef actor) {
-    ActorRef child = actor;
-    while (child instanceof ActorRefWithCell ref && !(child.path() instanceof RootActorPath)) {
-      child = ref.getParent();
-      if (child instanceof ActorRefWithCell parent && hasEntities(parent)) {
-        return true;
-      }
-    }
-    return false;
+    return EntityTree.contains(actor);
   }
 
-  /** Tidemark's replicas and the shard coordinators must always run, so they do not count. */
-  private static boolean hasEntities(ActorRefWithCell parent) {
-    return is(parent, Shard.class)
-        ? !parent.path().parent().name().equals(ReplicaSharding.KEY.name())
-        : is(parent, ClusterSingletonManager.class)
-            && !is(parent.getParent(), ClusterShardingGuardian.class);
+  private static MessageQueue shardQueue(EntityLeaseGate gate) {
+    return new UnboundedDequeBasedMailbox.MessageQueue() {
+      @Override
+      public void cleanUp(ActorRef shard, MessageQueue deadLetters) {
+        gate.customMailboxes().mailboxClosed(shard);
+        super.cleanUp(shard, deadLetters);
+      }
+    };
+  }
+
+  /**
+   * A shard coordinator has a default mailbox if a deployment of the application hides ours.
+   * Replicas need no margin, because each of them can run only on the node that has its disk.
+   */
+  private static boolean needsRemovalMargin(ActorRef actor) {
+    return (is(actor, ClusterSingletonManager.class) || is(actor, ShardCoordinator.class))
+        && !actor.path().elements().toList().contains(ReplicaSharding.KEY.name() + "Coordinator");
   }
 
   private boolean isReplicatorOfSharding(ActorRef actor) {
@@ -126,10 +134,5 @@ public abstract class InheritedMailbox
         && (name.equals("replicator") || name.endsWith("Replicator"))
         && actor instanceof ActorRefWithCell ref
         && is(ref.getParent(), ClusterShardingGuardian.class);
-  }
-
-  private static boolean is(ActorRef actor, Class<?> type) {
-    return actor instanceof ActorRefWithCell ref
-        && type.isAssignableFrom(ref.underlying().props().actorClass());
   }
 }

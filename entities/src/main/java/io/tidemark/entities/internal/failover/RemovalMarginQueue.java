@@ -8,6 +8,7 @@ import akka.actor.Terminated;
 import akka.cluster.Cluster;
 import akka.cluster.ClusterEvent.MemberRemoved;
 import akka.dispatch.Envelope;
+import akka.dispatch.MessageQueue;
 import akka.dispatch.UnboundedDequeBasedMailbox;
 import java.time.Duration;
 
@@ -46,6 +47,12 @@ class RemovalMarginQueue extends UnboundedDequeBasedMailbox.MessageQueue {
     } else {
       super.enqueue(receiver, envelope);
     }
+  }
+
+  @Override
+  public void cleanUp(ActorRef owner, MessageQueue deadLetters) {
+    gate.customMailboxes().mailboxClosed(owner);
+    super.cleanUp(owner, deadLetters);
   }
 
   private boolean isRemovalOfOther(Object message) {

@@ -19,6 +19,7 @@ import io.tidemark.cluster.internal.journal.EntityHeads;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import io.tidemark.cluster.internal.journal.store.EntityIncarnation;
 import io.tidemark.cluster.internal.journal.store.EventReplay;
+import io.tidemark.entities.internal.failover.CustomDispatchers;
 import io.tidemark.internal.dispatch.PerEntitySequencer;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
@@ -77,6 +78,7 @@ public final class JournalPlugin extends AbstractActor {
   }
 
   private EntityIncarnation begin(ActorRef actor, String persistenceId) {
+    CustomDispatchers.entityStarts(actor);
     EntityIncarnation fresh = new EntityIncarnation(persistenceId);
     stores.incarnations().put(getContext().watch(actor), fresh);
     return fresh;

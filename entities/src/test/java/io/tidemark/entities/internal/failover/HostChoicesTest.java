@@ -17,13 +17,14 @@ import akka.cluster.sharding.typed.javadsl.ClusterSharding;
 import akka.cluster.sharding.typed.javadsl.Entity;
 import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import akka.dispatch.ControlMessage;
+import akka.stream.javadsl.Source;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.entities.Counters;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** An application's unit test with all includes. No node runs, so the test operates the gate. */
 class HostChoicesTest {
@@ -35,7 +36,11 @@ class HostChoicesTest {
       akka.remote.artery { canonical { hostname = "127.0.0.1", port = 0 }, bind.bind-timeout = 30 s }
       akka.actor.testkit.typed { single-expect-default = 60 s, system-shutdown-default = 60 s }
       akka.coordinated-shutdown.run-by-actor-system-terminate = off
+      # No node can start without this role.
+      akka.cluster.roles = [tidemark-failover]
       own-pool { type = Dispatcher, executor = thread-pool-executor }
+      untyped-pool.executor = thread-pool-executor
+      akka.actor.deployment."/sharding/WorkerCoordinator".dispatcher = own-pool
       own-mailbox.mailbox-type = akka.dispatch.UnboundedControlAwareMailbox
       wrapped-mailbox {
         mailbox-type = ${tidemark.entities.mailbox.mailbox-type}
@@ -62,35 +67,101 @@ class HostChoicesTest {
     assertThat(start(Props.empty()).thread()).contains("-entities-");
   }
 
+  /** Nobody tells the gate that the lease has expired, as after a pause of the process. */
   @ParameterizedTest
-  @ValueSource(strings = {"own-mailbox", "wrapped-mailbox"})
-  void an_entity_keeps_its_dispatcher_and_mailbox_and_still_waits_for_the_lease(String mailbox) {
-    gate.enable();
-    leaseFor(Duration.ofHours(1));
+  @CsvSource({
+    "own-mailbox, untyped-pool, untyped-pool",
+    "own-mailbox, akka.actor.default-dispatcher, -entities-",
+    "wrapped-mailbox, own-pool, own-pool"
+  })
+  void an_entity_keeps_its_choices_and_checks_the_lease_before_each_message(
+      String mailbox, String dispatcher, String thread) {
     Started started =
-        start(MailboxSelector.fromConfig(mailbox).withDispatcherFromConfig("own-pool"));
-    assertThat(started.thread()).contains("own-pool");
+        start(MailboxSelector.fromConfig(mailbox).withDispatcherFromConfig(dispatcher));
+    assertThat(started.thread()).contains(thread);
+    gate.customMailboxes().refuseUnprotected();
 
-    gate.openUntil(System.nanoTime());
-    if (mailbox.equals("own-mailbox")) {
-      Counters.await(
-          () -> {
-            gate.customMailboxes().enforce(false);
-            var entity = (ActorRefWithCell) Adapter.toClassic(started.entity());
-            return ((ActorCell) entity.underlying()).mailbox().isSuspended();
-          });
-    }
-    started.entity().tell("usual");
-    started.entity().tell(new Urgent());
+    runIn(
+        started,
+        () -> {
+          started.entity().tell("usual");
+          started.entity().tell(new Urgent());
+          gate.enable();
+        });
     handled.expectNoMessage();
-    leaseFor(Duration.ofHours(1));
+    grantLease();
 
     assertThat(handled.receiveSeveralMessages(2)).containsExactly(new Urgent(), "usual");
   }
 
-  private void leaseFor(Duration time) {
-    gate.openUntil(System.nanoTime() + time.toNanos());
-    gate.customMailboxes().enforce(true);
+  @Test
+  void the_streams_of_an_entity_on_its_own_dispatcher_wait_for_the_lease() {
+    Started started = start(Props.empty().withDispatcherFromConfig("own-pool"));
+
+    runIn(
+        started,
+        () -> {
+          gate.enable();
+          Source.tick(Duration.ZERO, Duration.ofMillis(10), "element")
+              .take(1)
+              .runForeach(handled.ref()::tell, kit.system());
+        });
+    handled.expectNoMessage();
+    grantLease();
+
+    handled.expectMessage("element");
+  }
+
+  @Test
+  void an_entity_that_checks_the_lease_nowhere_is_refused() {
+    Started started =
+        start(MailboxSelector.fromConfig("own-mailbox").withDispatcherFromConfig("own-pool"));
+
+    gate.customMailboxes().refuseUnprotected();
+    grantLease();
+
+    Counters.await(() -> cell(Adapter.toClassic(started.entity())).mailbox().isSuspended());
+  }
+
+  @Test
+  void a_coordinator_keeps_the_removal_margin_under_a_deployment_of_the_application() {
+    start(Props.empty());
+    var coordinator =
+        kit.system()
+            .classicSystem()
+            .actorSelection("/system/sharding/WorkerCoordinator/singleton/coordinator")
+            .resolveOne(Duration.ofMinutes(1))
+            .toCompletableFuture()
+            .join();
+
+    assertThat(cell(coordinator).mailbox().messageQueue()).isInstanceOf(RemovalMarginQueue.class);
+  }
+
+  @Test
+  void a_member_that_cannot_keep_the_promise_of_its_role_terminates_when_another_joins() {
+    start(Props.empty());
+    ActorTestKit other = ActorTestKit.create(kit.system().name(), kit.system().settings().config());
+    try {
+      Cluster.get(other.system()).join(kit.system().address());
+
+      assertThat(kit.system().getWhenTerminated()).succeedsWithin(Duration.ofMinutes(1));
+      assertThat(gate.isOpen()).isFalse();
+    } finally {
+      other.shutdownTestKit();
+    }
+  }
+
+  private static ActorCell cell(akka.actor.ActorRef actor) {
+    return (ActorCell) ((ActorRefWithCell) actor).underlying();
+  }
+
+  private void runIn(Started started, Runnable action) {
+    started.entity().tell(action);
+    handled.expectMessage(action);
+  }
+
+  private void grantLease() {
+    gate.openUntil(System.nanoTime() + Duration.ofHours(1).toNanos());
   }
 
   private Started start(Props props) {
@@ -98,6 +169,9 @@ class HostChoicesTest {
     Behavior<Object> worker =
         Behaviors.receive(
             (context, message) -> {
+              if (message instanceof Runnable action) {
+                action.run();
+              }
               handled
                   .ref()
                   .tell(

@@ -1,0 +1,66 @@
+package io.tidemark.entities.internal.failover;
+
+import akka.actor.ActorCell;
+import akka.actor.ActorRef;
+import akka.actor.ActorRefWithCell;
+import akka.actor.ActorSystem;
+import akka.dispatch.Dispatchers;
+import io.tidemark.internal.text.EscapingLogger;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+
+/**
+ * Remembers the dispatchers that an application has chosen for its entities, and warns once about
+ * the small stacks of each. Streams that start on their threads must wait for the lease. Tidemark
+ * does not create those threads, so it recognizes them by the names that Akka gives them.
+ */
+public final class CustomDispatchers {
+  private static final Logger LOG = EscapingLogger.of(CustomDispatchers.class);
+
+  /** Implemented by the default dispatcher's configurator, which exists before any extension. */
+  interface Owner {
+    CustomDispatchers customDispatchers();
+  }
+
+  private final Set<String> threadPrefixes = ConcurrentHashMap.newKeySet();
+
+  CustomDispatchers() {}
+
+  /** Notes the actor's dispatcher, if the actor is a sharded entity or a singleton. */
+  public static void entityStarts(ActorRef actor) {
+    if (actor instanceof ActorRefWithCell entity
+        && entity.underlying() instanceof ActorCell cell
+        && !cell.props().dispatcher().equals(Dispatchers.DefaultDispatcherId())
+        && EntityTree.isEntity(entity)) {
+      ActorSystem system = entity.underlying().system();
+      if (system.dispatchers().defaultGlobalDispatcher().configurator() instanceof Owner owner) {
+        owner.customDispatchers().add(system, cell.dispatcher().id(), entity);
+      }
+    }
+  }
+
+  private void add(ActorSystem system, String dispatcher, ActorRef entity) {
+    // The streams that Akka and Tidemark start must run without a lease, in order to obtain one.
+    boolean shared =
+        dispatcher.equals(Dispatchers.DefaultDispatcherId())
+            || dispatcher.equals("akka.actor.internal-dispatcher")
+            || dispatcher.startsWith("tidemark.");
+    if (!shared
+        && threadPrefixes.add(system.name() + "-" + dispatcher + "-")
+        && !DeepStackExecutor.runs(system.settings().config(), dispatcher)) {
+      LOG.warn(
+          "The entities of {} run on the dispatcher {}, whose threads have small stacks. A few hundred commands behind one slow write can crash the JVM. In the dispatcher's settings, add executor = ${tidemark.entities.dispatcher.executor}",
+          entity.path().parent().toStringWithoutAddress(),
+          dispatcher);
+    }
+  }
+
+  boolean ownsCurrentThread() {
+    if (threadPrefixes.isEmpty()) {
+      return false;
+    }
+    String name = Thread.currentThread().getName();
+    return threadPrefixes.contains(name.substring(0, name.lastIndexOf('-') + 1));
+  }
+}

@@ -1,0 +1,50 @@
+package io.tidemark.entities.internal.failover;
+
+import akka.actor.ActorRef;
+import akka.actor.ActorRefWithCell;
+import akka.actor.RootActorPath;
+import akka.cluster.sharding.ClusterShardingGuardian;
+import akka.cluster.sharding.Shard;
+import akka.cluster.singleton.ClusterSingletonManager;
+import io.tidemark.cluster.internal.replica.ReplicaSharding;
+
+/** Recognizes sharded entities, singletons and their children by their ancestors. */
+final class EntityTree {
+  private EntityTree() {}
+
+  /** Returns whether the actor is below a shard or a singleton manager, at any depth. */
+  static boolean contains(ActorRef actor) {
+    ActorRef child = actor;
+    while (child instanceof ActorRefWithCell ref && !(child.path() instanceof RootActorPath)) {
+      child = ref.getParent();
+      if (child instanceof ActorRefWithCell parent && hasEntities(parent)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Tidemark's replicas and the shard coordinators must always run, so they do not count. */
+  static boolean hasEntities(ActorRefWithCell parent) {
+    return is(parent, Shard.class)
+        ? !parent.path().parent().name().equals(ReplicaSharding.KEY.name())
+        : is(parent, ClusterSingletonManager.class)
+            && !is(parent.getParent(), ClusterShardingGuardian.class);
+  }
+
+  /** Shards and singleton managers also have children that belong to Akka. */
+  static boolean isEntity(ActorRef actor) {
+    String name = actor.path().name();
+    return actor instanceof ActorRefWithCell child
+        && child.getParent() instanceof ActorRefWithCell parent
+        && hasEntities(parent)
+        && !name.startsWith("$")
+        && !name.startsWith("RememberEntit")
+        && !name.equals("HandOffStopper");
+  }
+
+  static boolean is(ActorRef actor, Class<?> type) {
+    return actor instanceof ActorRefWithCell ref
+        && type.isAssignableFrom(ref.underlying().props().actorClass());
+  }
+}

@@ -1,0 +1,75 @@
+package io.tidemark.entities.internal.failover;
+
+import static io.tidemark.cluster.internal.HostSettingsCheck.FAILOVER_ROLE;
+
+import akka.actor.AbstractActor;
+import akka.actor.ActorSystem;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Props;
+import akka.actor.typed.javadsl.Adapter;
+import akka.cluster.Cluster;
+import akka.cluster.ClusterEvent;
+import akka.cluster.ClusterEvent.MemberEvent;
+import com.typesafe.config.Config;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.AutoStartPolicy;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.text.EscapingLogger;
+import org.slf4j.Logger;
+
+/**
+ * Starts the node of a member that has the failover role but runs no node yet, as soon as it meets
+ * another member with that role.
+ *
+ * <p>The role promises that this member's entities stop without a lease, so the others take over
+ * without a removal margin. A member that cannot keep the promise terminates its actor system.
+ */
+final class LateNodeStarter extends AbstractActor {
+  private static final Logger LOG = EscapingLogger.of(LateNodeStarter.class);
+
+  /** Starts this actor at most once, and never blocks. */
+  static void watch(ExtendedActorSystem system) {
+    Config config = system.settings().config();
+    if (AutoStartPolicy.isClustered(config)
+        && config.getStringList("akka.cluster.roles").contains(FAILOVER_ROLE)
+        && EntityLeaseGate.of(system).claimLateStart()) {
+      system.systemActorOf(
+          Props.create(LateNodeStarter.class, LateNodeStarter::new)
+              .withDispatcher("tidemark.blocking-dispatcher"),
+          "late-node-starter");
+    }
+  }
+
+  @Override
+  public void preStart() {
+    FatalFailureMonitor.get(getContext().getSystem()).watch(getSelf());
+    Cluster.get(getContext().getSystem())
+        .subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), MemberEvent.class);
+  }
+
+  @Override
+  public Receive createReceive() {
+    return receiveBuilder().match(MemberEvent.class, this::onMemberChanged).build();
+  }
+
+  private void onMemberChanged(MemberEvent event) {
+    ActorSystem system = getContext().getSystem();
+    EntityLeaseGate gate = EntityLeaseGate.of(system);
+    if (gate.isEnabled()
+        || !event.member().hasRole(FAILOVER_ROLE)
+        || event.member().address().equals(Cluster.get(system).selfAddress())) {
+      return;
+    }
+    gate.enable();
+    try {
+      Tidemark.get(Adapter.toTyped(system));
+    } catch (RuntimeException e) {
+      LOG.error(
+          "{} terminates, because other members rely on its role {}, but its Tidemark node cannot start. In a test that needs no node, remove that role from akka.cluster.roles",
+          system.name(),
+          FAILOVER_ROLE,
+          e);
+      system.terminate();
+    }
+  }
+}

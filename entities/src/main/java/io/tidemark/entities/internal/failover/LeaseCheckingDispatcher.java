@@ -1,0 +1,126 @@
+package io.tidemark.entities.internal.failover;
+
+import akka.actor.ActorCell;
+import akka.actor.ActorContext;
+import akka.actor.ActorRefWithCell;
+import akka.dispatch.Dispatcher;
+import akka.dispatch.ExecutorServiceFactory;
+import akka.dispatch.MessageDispatcherConfigurator;
+import java.util.List;
+import java.util.concurrent.AbstractExecutorService;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import scala.concurrent.duration.Duration;
+
+/**
+ * Checks the lease for entities, and children of entities, whose own mailbox does not. Until the
+ * first such actor starts, it behaves like Akka's dispatcher.
+ *
+ * <p>From then on, each task handles only one message, and first suspends those actors if the lease
+ * has expired. Akka handles a suspension before any ordinary message. A timer could not achieve
+ * this, because after a pause of the process the entities may wake up before the timer does.
+ */
+final class LeaseCheckingDispatcher extends Dispatcher implements CustomMailboxGuard.ChecksLease {
+  /** Empty until an actor needs the check. */
+  private final AtomicReference<EntityLeaseGate> gate;
+
+  LeaseCheckingDispatcher(MessageDispatcherConfigurator owner, MessageDispatcherConfigurator like) {
+    this(owner, like, new AtomicReference<>());
+  }
+
+  private LeaseCheckingDispatcher(
+      MessageDispatcherConfigurator owner,
+      MessageDispatcherConfigurator like,
+      AtomicReference<EntityLeaseGate> gate) {
+    super(
+        owner,
+        like.config().getString("id"),
+        like.config().getInt("throughput"),
+        Duration.fromNanos(like.config().getDuration("throughput-deadline-time").toNanos()),
+        (id, threads) -> {
+          ExecutorServiceFactory pools =
+              like.configureExecutor().createExecutorServiceFactory(id, threads);
+          return () -> new CheckingExecutor(pools.createExecutorService(), gate);
+        },
+        Duration.fromNanos(like.config().getDuration("shutdown-timeout").toNanos()));
+    this.gate = gate;
+  }
+
+  @Override
+  public int throughput() {
+    return gate.get() == null ? super.throughput() : 1;
+  }
+
+  /** Akka calls this before it runs the actor for the first time. */
+  @Override
+  public void register(ActorCell cell) {
+    super.register(cell);
+    if (((ActorContext) cell).self() instanceof ActorRefWithCell actor
+        && EntityTree.contains(actor)) {
+      EntityLeaseGate lease = EntityLeaseGate.of(actor.underlying().system());
+      if (lease.customMailboxes().needsDispatcherCheck(actor)) {
+        lease.customMailboxes().checksLease(actor);
+        lease.customMailboxes().add(actor);
+        gate.set(lease);
+      }
+    }
+  }
+
+  @Override
+  public void unregister(ActorCell cell) {
+    EntityLeaseGate lease = gate.get();
+    if (lease != null && ((ActorContext) cell).self() instanceof ActorRefWithCell actor) {
+      lease.customMailboxes().remove(actor);
+    }
+    super.unregister(cell);
+  }
+
+  private static final class CheckingExecutor extends AbstractExecutorService {
+    private final ExecutorService pool;
+    private final AtomicReference<EntityLeaseGate> gate;
+
+    CheckingExecutor(ExecutorService pool, AtomicReference<EntityLeaseGate> gate) {
+      this.pool = pool;
+      this.gate = gate;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      EntityLeaseGate lease = gate.get();
+      pool.execute(lease == null ? task : () -> checkAndRun(lease, task));
+    }
+
+    private static void checkAndRun(EntityLeaseGate lease, Runnable task) {
+      if (!lease.isOpen()) {
+        lease.customMailboxes().enforce(lease::isOpen);
+      }
+      task.run();
+    }
+
+    @Override
+    public void shutdown() {
+      pool.shutdown();
+    }
+
+    @Override
+    public List<Runnable> shutdownNow() {
+      return pool.shutdownNow();
+    }
+
+    @Override
+    public boolean isShutdown() {
+      return pool.isShutdown();
+    }
+
+    @Override
+    public boolean isTerminated() {
+      return pool.isTerminated();
+    }
+
+    @Override
+    public boolean awaitTermination(long timeout, TimeUnit unit) throws InterruptedException {
+      return pool.awaitTermination(timeout, unit);
+    }
+  }
+}
