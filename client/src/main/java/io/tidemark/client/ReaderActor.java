@@ -176,7 +176,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private Behavior<Command> onCall(Call call) {
     if (calls.size() >= MAX_CALLS) {
-      String reason = MAX_CALLS + " calls of this reader are already waiting; try again later";
+      String reason = MAX_CALLS + " requests of this reader are already waiting; try again later";
       call.result()
           .completeExceptionally(new ReadException(ErrorCode.OVERLOADED, topic, partition, reason));
       return this;

@@ -88,7 +88,7 @@ final class TableView<K, V> {
     } else if (waiting.size() == MAX_WAITING) {
       call.completeExceptionally(
           new IllegalStateException(
-              "%s calls already wait for the table of topic '%s'; check the topic's leaders"
+              "%s requests are already waiting for the table of topic '%s'; check the topic's leaders"
                   .formatted(MAX_WAITING, topic)));
     } else {
       waiting.add(call);

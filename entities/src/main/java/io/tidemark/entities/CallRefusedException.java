@@ -13,7 +13,7 @@ import io.tidemark.common.TidemarkException;
 @ApiMayChange
 public final class CallRefusedException extends TidemarkException {
   CallRefusedException(ErrorCode error, String entityId, String reason) {
-    super(error, "A call to entity '" + entityId + "' was not sent: " + reason);
+    super(error, "A request to entity '" + entityId + "' was not sent: " + reason);
   }
 
   /** Omits the stack trace, to keep rejections cheap under overload. */

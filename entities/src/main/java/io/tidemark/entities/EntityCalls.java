@@ -78,7 +78,7 @@ public final class EntityCalls {
   public <R> CompletionStage<R> ask(
       String entityId, Duration timeout, Function<Duration, CompletionStage<R>> ask) {
     if (timeout.toMillis() < 1 || timeout.compareTo(Duration.ofDays(1)) > 0) {
-      throw new IllegalArgumentException("time-out " + timeout + "; allowed: 1 ms to a day");
+      throw new IllegalArgumentException("timeout " + timeout + "; allowed: 1 ms to a day");
     }
     Call<R> call = new Call<>(Objects.requireNonNull(entityId), timeout, ask);
     add(call);

@@ -75,7 +75,9 @@ final class EntityRequestQueue {
     }
     long ahead = Math.min(waiting, (entity.waiting.size() + 1L) * (ready.size() + 1) - 1);
     if (waiting >= MAX_WAITING && ahead > 0) {
-      call.refuse(ErrorCode.OVERLOADED, MAX_WAITING + " calls already wait; make fewer at a time");
+      call.refuse(
+          ErrorCode.OVERLOADED,
+          MAX_WAITING + " requests are already waiting; send fewer at a time");
     } else if (!shed(call, ahead, now)) {
       entity.waiting.add(call);
       waiting++;

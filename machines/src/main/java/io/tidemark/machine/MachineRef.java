@@ -64,7 +64,7 @@ public final class MachineRef<S> {
    */
   public MachineRef<S> withTimeout(Duration limit) {
     if (limit.toMillis() < 1 || limit.toDays() > 365) {
-      throw new IllegalArgumentException("time-out " + limit + "; allowed: 1 ms to 365 days");
+      throw new IllegalArgumentException("timeout " + limit + "; allowed: 1 ms to 365 days");
     }
     return new MachineRef<>(calls, id, limit);
   }

@@ -138,7 +138,7 @@ public final class ParkedWork {
   private CompletionStage<Payload> call(
       MachineOperation operation, String id, String key, IntUnaryOperator route) {
     Kind kind = operation == MachineOperation.LIST_PARKED ? Kind.READ : Kind.COMMANDS;
-    String what = "A call to the parked work of type '%s'".formatted(type);
+    String what = "A request for the parked work of type '%s'".formatted(type);
     return calls.call(what, kind, new MachineCall(operation, id, key, Payload.NONE), route);
   }
 }

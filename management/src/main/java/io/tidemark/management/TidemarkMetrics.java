@@ -252,7 +252,7 @@ public final class TidemarkMetrics implements MeterBinder {
             FailoverHistory::count,
             it -> it.totalDowntime().toNanos(),
             TimeUnit.NANOSECONDS)
-        .description("Fail-overs of entities, and how long the entities were away")
+        .description("Failovers of entities, and how long the entities were unavailable")
         .register(registry);
     lastFailover(registry, "broker", "The node that was fenced", FailoverHistory.Entry::brokerId);
     lastFailover(
@@ -272,7 +272,7 @@ public final class TidemarkMetrics implements MeterBinder {
     gauge(
         registry,
         "entities.last.failover." + name,
-        description + " in the last fail-over",
+        description + " in the last failover",
         it -> it.failovers().recent().stream().mapToDouble(value).findFirst().orElse(Double.NaN));
   }
 }

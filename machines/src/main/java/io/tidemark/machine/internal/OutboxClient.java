@@ -53,7 +53,7 @@ public record OutboxClient(RuntimeRequestSender calls, String name) {
 
   private CompletionStage<Long> run(OutboxRequest call, IntUnaryOperator route) {
     return calls
-        .call("A call of outbox " + name, SessionRequest.Kind.COMMANDS, call.call(), route)
+        .call("A request of outbox " + name, SessionRequest.Kind.COMMANDS, call.call(), route)
         .thenApply(reply -> new FieldReader(reply.bytes()).number());
   }
 }

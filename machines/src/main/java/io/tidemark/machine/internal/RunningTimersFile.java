@@ -30,7 +30,8 @@ public final class RunningTimersFile implements TimerCrashGuard {
   private static final int SLOTS = 128;
   private static final int SLOT_CHARS = 256;
   private static final char[] EMPTY = new char[SLOT_CHARS];
-  private static final String ALLOWED = "a list of TYPE/MACHINE/KEY; a * at the end fits any rest";
+  private static final String ALLOWED =
+      "a list of TYPE/MACHINE/KEY; a * at the end matches any suffix";
 
   private final List<String> held;
   private final Deque<CharBuffer> free = new ConcurrentLinkedDeque<>();
@@ -55,7 +56,7 @@ public final class RunningTimersFile implements TimerCrashGuard {
       }
     } catch (IOException | UnsupportedOperationException e) {
       warn.accept(
-          "Cannot use %s. Timers run, but the next start cannot name one that ends the JVM: %s"
+          "Cannot use %s. Timers run, but the next start cannot identify a timer that crashes the JVM: %s"
               .formatted(file, e));
     }
   }

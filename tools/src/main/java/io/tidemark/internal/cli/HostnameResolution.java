@@ -13,20 +13,20 @@ final class HostnameResolution {
 
   private HostnameResolution() {}
 
-  /** Returns when the name has an address of this machine, or at once if it is an address. */
+  /** Returns when the name has an address of this host, or at once if it is an address. */
   static void await(String host) throws InterruptedException {
     if (host.matches("[0-9.]+|.*:.*") || isLocal(host)) {
       return;
     }
     EscapingPrinter.out()
         .printf(
-            "The node waits up to %s min until its name %s has an address of this machine%n",
+            "The node waits up to %s min until its name %s has an address of this host%n",
             LIMIT.toMinutes(), host);
     long began = System.nanoTime();
     while (!isLocal(host)) {
       if (System.nanoTime() - began > LIMIT.toNanos()) {
         throw new IllegalStateException(
-            "--host %s has no address of this machine; check the name and DNS".formatted(host));
+            "--host %s has no address of this host; check the name and DNS".formatted(host));
       }
       TimeUnit.MILLISECONDS.sleep(500);
     }

@@ -46,7 +46,7 @@ import picocli.CommandLine.ParameterException;
     mixinStandardHelpOptions = true,
     versionProvider = VersionProvider.class,
     description = {
-      "Runs one node in the foreground. It ends in order on SIGTERM: its leaderships are handed"
+      "Runs one node in the foreground. It shuts down gracefully on SIGTERM: its leaderships are handed"
           + " over first.",
       "The seeds are the nodes that vote for the controller, unless --config names other voters;"
           + " give every node the same ones, in the same order."
@@ -124,7 +124,7 @@ final class NodeCommand implements Callable<Integer> {
   @Option(names = "--config", description = "Further settings, in HOCON.")
   private Path config;
 
-  @Option(names = "--parent-pid", hidden = true, description = "Ends with that process.")
+  @Option(names = "--parent-pid", hidden = true, description = "Exits when that process exits.")
   private long parent;
 
   @Override

@@ -68,7 +68,7 @@ final class OperationMemoryLimiter {
     }
     long needed = bytes.get() + sizeOf(call) + byQueue.get(queue) / TIMES_FREE;
     if (needed > MAX_BYTES) {
-      return "calls with %s MiB already wait for replies; make fewer at a time"
+      return "requests with %s MiB already wait for replies; send fewer at a time"
           .formatted(bytes.get() >> 20);
     }
     return isJournal || memory.hasRoom(needed - memory.bytes()) ? null : memory.refusal();

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class ReplyMemoryLimiter {
   static final String REASON =
-      "its reply found no memory, because the callbacks of earlier calls block";
+      "there is no memory for its reply, because the callbacks of earlier requests block";
 
   /** A second. It counts ticks, so that a pause of the JVM does not look like a block. */
   static final int PATIENT_TICKS = 50;

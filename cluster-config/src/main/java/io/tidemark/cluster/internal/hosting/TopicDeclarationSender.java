@@ -107,7 +107,8 @@ final class TopicDeclarationSender {
     try {
       system.scheduler().scheduleOnce(delay, task, system.executionContext());
     } catch (IllegalStateException terminating) {
-      LOG.debug("Node {} ends, and no longer declares {}", node.self(), declared.topic());
+      LOG.debug(
+          "Node {} is shutting down, and no longer declares {}", node.self(), declared.topic());
     }
   }
 
@@ -115,7 +116,11 @@ final class TopicDeclarationSender {
     declared
         .conflictIn(image)
         .ifPresent(
-            it -> LOG.error("Node {} fails its calls to these machines: {}", node.self(), it));
+            it ->
+                LOG.error(
+                    "Requests from node {} to these state machines will fail: {}",
+                    node.self(),
+                    it));
     DeclaredRetention own = declared.retention();
     DeclaredRetention kept = image.hosting(declared.topic()).newest();
     if (kept.eventsMs() > own.eventsMs() || kept.idempotencyMs() > own.idempotencyMs()) {

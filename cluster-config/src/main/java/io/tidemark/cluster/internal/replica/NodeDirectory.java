@@ -103,7 +103,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
         writing,
         () -> {
           LOG.warn(
-              "The directory {} {}. It gets a new ID and counts as empty, but keeps its logs. The node ends its actor system; when it starts again, it catches up by itself",
+              "The directory {} {}. It gets a new ID and counts as empty, but keeps its logs. The node terminates its actor system; when it starts again, it catches up by itself",
               directory.path(),
               reason);
           try {

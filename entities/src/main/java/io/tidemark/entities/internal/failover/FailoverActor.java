@@ -120,7 +120,7 @@ final class FailoverActor extends AbstractActorWithTimers {
   /** A new core would not know which sessions have ended, or that this node must end. */
   @Override
   public void postRestart(Throwable cause) {
-    FatalFailureMonitor.get(getContext().getSystem()).failed("fail-over of entities", cause);
+    FatalFailureMonitor.get(getContext().getSystem()).failed("failover of entities", cause);
     getContext().stop(getSelf());
   }
 

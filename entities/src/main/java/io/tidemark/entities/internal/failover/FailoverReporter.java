@@ -23,7 +23,7 @@ final class FailoverReporter {
             Instant.now(), node.id(), node.address(), measured.silent(), controller, downtime));
     String silence = node.fenced() ? "it was silent" : "another node could not reach it";
     LOG.warn(
-        "Node {} ({}) was fenced by {}, because {}. Its entities were away for {} ms, and start on"
+        "Node {} ({}) was fenced by {}, because {}. Its entities were unavailable for {} ms, and start on"
             + " other nodes now",
         node.id(),
         node.address(),

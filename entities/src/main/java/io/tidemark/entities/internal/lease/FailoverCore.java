@@ -139,7 +139,7 @@ public class FailoverCore {
     }
     lease.end();
     String message =
-        "Node %s (%s) ends its actor system: %s. Other nodes run its entities. Start it again";
+        "Node %s (%s) terminates its actor system: %s. Other nodes run its entities. Start it again";
     return List.of(
         new Report(true, message.formatted(node.brokerId(), node.address(), reason)),
         new ShutDownNode());

@@ -65,7 +65,7 @@ final class LeaseStatusReporter {
           "Entities wait on node %s: most members of the Akka cluster are silent, and may run them. Restore the network. If these members are gone, restart the remaining nodes";
     } else if (fallback.runsUntil() > now) {
       message =
-          "Entities continue on node %s without a controller quorum, because it reaches most members. Fail-over is now as slow and as safe as Akka's own. Start the missing voters";
+          "Entities continue on node %s without a controller quorum, because it reaches most members. Failover is now as slow and as safe as Akka's own. Start the missing voters";
     }
     if (!message.isEmpty() && !message.equals(reportedFallback)) {
       out.add(new Report(true, message.formatted(brokerId)));

@@ -196,7 +196,7 @@ class FailoverCoreTest {
     pass(30 * MS);
 
     assertThat(core.leaseEndsAt()).isLessThan(0);
-    assertEquals(1, reports("ends its actor system"));
+    assertEquals(1, reports("terminates its actor system"));
   }
 
   @Test

@@ -130,7 +130,7 @@ public record KafkaSettings(
     }
     InetAddress address = bindAddress().getAddress();
     if (address == null) {
-      read.fail(PATH + "host", host, "a name that this machine can resolve, or an address");
+      read.fail(PATH + "host", host, "a name that this host can resolve, or an address");
     } else if (!allowInsecure && !security.authenticates() && !address.isLoopbackAddress()) {
       read.fail(
           PATH + "host",

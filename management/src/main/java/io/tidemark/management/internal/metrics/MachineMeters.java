@@ -22,27 +22,29 @@ public final class MachineMeters {
   public MachineMeters(MeterRegistry registry) {
     this.registry = registry;
     gauge(
-        "machines", "Machines that this node leads", it -> it.leads() ? it.state().machines() : 0);
-    gauge("machines.in.memory", "Machines in this node's heap", it -> it.state().inMemory());
+        "machines",
+        "State machines that this node leads",
+        it -> it.leads() ? it.state().machines() : 0);
+    gauge("machines.in.memory", "State machines in this node's heap", it -> it.state().inMemory());
     gauge(
         "machines.timers",
         "Timers that this node leads",
         it -> it.leads() ? it.state().timers() : 0);
     gauge(
         "machines.parked",
-        "Timers, calls and messages that fail on this leader",
+        "Timers, external calls and messages that fail on this leader",
         it -> it.state().parked());
     gauge(
         "machines.pending",
-        "Messages and calls that this node has to complete",
+        "Messages and external calls that this node has to complete",
         it -> it.leads() ? it.state().pending() : 0);
     Gauge.builder("tidemark.machines.pending.age", this::oldestPendingSeconds)
-        .description("The age of the oldest pending message or call")
+        .description("The age of the oldest pending message or external call")
         .baseUnit("seconds")
         .register(registry);
     gauge(
         "machines.unavailable",
-        "Machines that this node cannot serve",
+        "State machines that this node cannot serve",
         it -> it.state().unavailable());
     gauge(
         "machines.replicas.not.loaded",

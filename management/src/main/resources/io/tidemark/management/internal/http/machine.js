@@ -36,7 +36,7 @@ const timelineItem = ({timeMs, kind, action, otherType, otherId, type, value}) =
 const machineView = ({stateType, state, problem, work, hasMoreWork, timeline}) => el('div.machine',
   el('div',
     el('h3', 'Waiting for'),
-    work.length || hasMoreWork ? el('ul.work', work.map(workItem), hasMoreWork && el('li.muted', 'There may be more.')) : el('p.muted', 'No timer, call or message is pending.'),
+    work.length || hasMoreWork ? el('ul.work', work.map(workItem), hasMoreWork && el('li.muted', 'There may be more.')) : el('p.muted', 'No timer, external call or message is pending.'),
     el('h3', 'Timeline, newest first'),
     timeline.entries.length ? el('ol.timeline', timeline.entries.map(timelineItem)) : el('p.muted', 'Nothing was found in the log.'),
     timeline.hasGaps && el('p.muted', 'Parts of the log were skipped, so work that started or ended without an event may be missing.')),

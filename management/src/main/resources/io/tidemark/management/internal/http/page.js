@@ -149,7 +149,7 @@ async function loadLevels(at) {
   if (at !== place) return;
   byId('set').disabled = readOnly;
   show('table', table(['Logger', 'Level'], Object.entries(levels)));
-  show('note', readOnly ? 'This dashboard is read-only.' : 'A change lasts until the process ends.');
+  show('note', readOnly ? 'This dashboard is read-only.' : 'A change lasts until the process exits.');
 }
 
 const showError = error => show('error', error.message);

@@ -36,7 +36,7 @@ function showStatus({healthy, summary, problems, reportedBy, featureLevel, count
     number(it.pending), it.parked > 0 ? pill('WARNING', number(it.parked)) : '0',
     pill(it.led < it.partitions ? 'CRITICAL' : 'GOOD', `${it.led} of ${it.partitions}`),
     pill(it.loaded < it.replicas ? 'WARNING' : 'GOOD', `${it.loaded} of ${it.replicas}`)])));
-  show('failovers', table(['Time', 'Fenced', 'Reason', 'Decided by', 'Entities were away for'], failovers.map(it => [
+  show('failovers', table(['Time', 'Fenced', 'Reason', 'Decided by', 'Entities were unavailable for'], failovers.map(it => [
     time(it.timeMs), `Node ${it.node}`, it.silent ? 'Its session timed out' : 'Its process ended',
     it.controller < 0 ? '–' : `Node ${it.controller}`, `${number(it.downtimeMs)} ms`])));
 }

@@ -27,6 +27,7 @@ final class BlockingAwait {
       }
     }
     throw new JournalException(
-        ErrorCode.CLIENT_CLOSED, "The node has ended; its log says why. Run the migration again");
+        ErrorCode.CLIENT_CLOSED,
+        "The node has shut down; its log says why. Run the migration again");
   }
 }

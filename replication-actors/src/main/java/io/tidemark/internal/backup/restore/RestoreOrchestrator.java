@@ -163,7 +163,7 @@ public final class RestoreOrchestrator {
       return new ControllerResponse.Failed(
           ErrorCode.KAFKA_STORAGE_ERROR,
           lostObject
-              + ". The restore continues when the object is back; repeat this call to wait for it, or cancel it");
+              + ". The restore continues when the object is back; repeat this request to wait for it, or cancel it");
     }
     if (state.running()
         ? !isFor(task, state)

@@ -404,7 +404,7 @@ public final class BackupChanges {
           "%s",
           restore.cancelled()
               ? RestoreState.CANCELLED_TEXT
-              : "the restore still runs; repeat the call that started it to wait for its end");
+              : "the restore still runs; to wait until it finishes, repeat the request that started it");
     }
     RestoreOrigin origin = changes.image().backups().origin();
     if (origin.paused()) {

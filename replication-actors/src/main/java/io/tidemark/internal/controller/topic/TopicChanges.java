@@ -102,7 +102,7 @@ public final class TopicChanges {
         && topic.withConfigs(configs).config().tiering() == null
         && changes.image().backups().hasHadStore()) {
       problem =
-          "tiering cannot be switched off, because old records may be only in the store. To keep all new records on the disks, set local.retention.bytes and local.retention.ms to -1";
+          "tiering cannot be disabled, because old records may be only in the store. To keep all new records on the disks, set local.retention.bytes and local.retention.ms to -1";
     }
     if (problem != null) {
       return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", topic.name(), problem);

@@ -45,7 +45,8 @@ public final class StandbyInbox {
     // Watches leave half of the room to calls.
     long more = bytesOf(request) + (request.kind() == SessionRequest.Kind.WATCH ? held : 0);
     if (held >= MIN_BYTES && (held + more > MAX_BYTES || !memory.hasRoom(more))) {
-      String reason = "too many calls wait for this partition; one of its handlers may block";
+      String reason =
+          "too many requests are waiting for this partition; one of its handlers may block";
       answer.accept(request.refused(ErrorCode.REQUEST_TIMED_OUT, reason));
       return;
     }

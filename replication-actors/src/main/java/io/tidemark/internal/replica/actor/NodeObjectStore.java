@@ -136,7 +136,7 @@ public final class NodeObjectStore implements AutoCloseable {
     try {
       result = CompletableFuture.supplyAsync(call, pool);
     } catch (RejectedExecutionException e) {
-      return CompletableFuture.failedFuture(unresponsive("has too many calls that wait"));
+      return CompletableFuture.failedFuture(unresponsive("has too many waiting requests"));
     }
     return result
         .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)

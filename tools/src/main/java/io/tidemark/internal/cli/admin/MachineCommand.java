@@ -36,7 +36,11 @@ public final class MachineCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "TYPE", description = "The name of the type.")
   private String type;
 
-  @Parameters(index = "1", arity = "0..1", paramLabel = "ID", description = "The machine's ID.")
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "ID",
+      description = "The state machine's ID.")
   private String id = "";
 
   @Option(
@@ -55,7 +59,8 @@ public final class MachineCommand implements Callable<Integer> {
   @Option(
       names = "--discard-messages-to",
       paramLabel = "RECEIVER",
-      description = "Removes the pending messages of all machines to a type that does not exist.")
+      description =
+          "Removes the pending messages of all state machines to a type that does not exist.")
   private String receiver = "";
 
   @Option(

@@ -7,13 +7,13 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Deletes all machines of a type that no node runs, for good. */
+/** Permanently deletes all state machines of a type that no node runs. */
 @Command(
     name = "remove-machine-type",
     mixinStandardHelpOptions = true,
     versionProvider = VersionProvider.class,
     description = {
-      "Deletes all machines of a type that no node runs, for good.",
+      "Permanently deletes all state machines of a type that no node runs.",
       "The node must allow changes (node --http-allow-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
     })
 public final class RemoveMachineTypeCommand implements Callable<Integer> {

@@ -23,7 +23,8 @@ public final class SkipEventCommand implements Callable<Integer> {
   @CommandLine.Option(
       names = "--topic",
       paramLabel = "TOPIC",
-      description = "The topic of the journal or of the machines (default: ${DEFAULT-VALUE}).")
+      description =
+          "The topic of the journal or of the state machines (default: ${DEFAULT-VALUE}).")
   private String topic = TopicName.JOURNAL;
 
   @CommandLine.Parameters(
@@ -35,7 +36,7 @@ public final class SkipEventCommand implements Callable<Integer> {
   @CommandLine.Parameters(
       index = "1",
       paramLabel = "ID",
-      description = "The persistence ID, or the machine's ID.")
+      description = "The persistence ID, or the state machine's ID.")
   private String id;
 
   @CommandLine.Parameters(index = "2", paramLabel = "N", description = "The sequence number.")

@@ -99,7 +99,7 @@ final class StatusFormatter {
 
   private static String backupLine(ClusterStatusReport.LastBackup it) {
     if (it == null) {
-      return "Backups are off; 'node --backup URL' switches them on";
+      return "Backups are off; 'node --backup URL' enables them";
     }
     String age = QuantityFormatter.duration(it.ageMs());
     return it.lastCompleteMs() == 0

@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     versionProvider = VersionProvider.class,
     description = {
-      "Starts nodes as processes on this machine, writes every line of the files as a record, kills"
+      "Starts nodes as processes on this host, writes every line of the files as a record, kills"
           + " the node that leads most partitions with SIGKILL when half is acknowledged, restarts"
           + " it, reads everything back and compares.",
       "Exit code 0 only when every acknowledged record was read exactly once and in order, and all"
@@ -65,7 +65,7 @@ public final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--entities",
       description =
-          "Shows fail-over of sharded entities instead: kills a node under 1,000 busy accounts, and"
+          "Shows failover of sharded entities instead: kills a node under 1,000 busy accounts, and"
               + " repeats that with Akka's defaults. Takes two minutes.")
   private boolean entities;
 

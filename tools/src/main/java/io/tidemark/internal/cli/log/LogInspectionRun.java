@@ -88,7 +88,7 @@ final class LogInspectionRun {
           directory
               + (use == UsageState.IN_USE
                   ? ": in use; what is written meanwhile may be missing"
-                  : ": was not closed by its last user; its next start may cut what is"
+                  : ": was not closed by its last user; its next start may truncate what is"
                       + " unfinished"));
     }
     String useText = use.name().toLowerCase(Locale.ROOT).replace('_', ' ');

@@ -155,7 +155,7 @@ final class TextInspectionOutput implements InspectionOutput {
     if (it.unfinished() > 0) {
       out.printf(
           "%s: %s bytes behind sequence number %s are an unfinished write, which the next start"
-              + " cuts%n",
+              + " truncates%n",
           named(it.persistenceId()), it.unfinished(), it.highest());
     }
     if (it.waiting() > 0) {

@@ -45,7 +45,7 @@ import picocli.CommandLine;
     description = {
       "Makes copies of storage directories a cluster of their own, with a new ID and its own folder in the store.",
       "",
-      "Give it all copies on this machine. It prints the command for those on other machines."
+      "Give it all copies on this host. It prints the command for the copies on other hosts."
     })
 final class QuorumForkCommand implements Callable<Integer> {
   /**
@@ -68,7 +68,7 @@ final class QuorumForkCommand implements Callable<Integer> {
   @CommandLine.Option(
       names = "--into",
       paramLabel = "ID",
-      description = "Adds them to the cluster that an earlier call has made.")
+      description = "Adds them to the cluster that an earlier run of this command created.")
   private UUID into;
 
   @CommandLine.Option(
@@ -123,7 +123,7 @@ final class QuorumForkCommand implements Callable<Integer> {
     }
     EscapingPrinter.out()
         .printf(
-            "%s now belong to cluster %s.%nFor each other copy, run: tidemark quorum fork --force --into %2$s DIR%nThen start all nodes, with their own addresses in tidemark.controller.voters.%nTimers, calls, jobs and outboxes wait until you run 'tidemark restore --finish' there.%n",
+            "%s now belong to cluster %s.%nFor each other copy, run: tidemark quorum fork --force --into %2$s DIR%nThen start all nodes, with their own addresses in tidemark.controller.voters.%nTimers, external calls, jobs and outboxes wait until you run 'tidemark restore --finish' there.%n",
             directories, cluster);
     return 0;
   }

@@ -14,7 +14,7 @@ package io.tidemark.client.internal.core.session;
  */
 public final class AdmissionControl {
   public static final String REASON =
-      "calls arrive faster than they are answered. Make fewer at a time, or try again later";
+      "requests arrive faster than they are answered. Send fewer at a time, or try again later";
 
   private static final long MS = 1_000_000;
   private static final long INTERVAL = 250 * MS;

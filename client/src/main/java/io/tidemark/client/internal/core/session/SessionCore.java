@@ -106,7 +106,7 @@ public final class SessionCore {
     SessionOperation call = pending.call;
     int index = call.partitionOf().applyAsInt(partitions.size());
     if (index < 0 || index >= partitions.size()) {
-      String reason = "topic '%s' has %s partitions, but the call is for partition %s";
+      String reason = "topic '%s' has %s partitions, but the request is for partition %s";
       pending.fail(
           ErrorCode.INVALID_PARTITIONS, reason.formatted(setup.topic(), partitions.size(), index));
       return;

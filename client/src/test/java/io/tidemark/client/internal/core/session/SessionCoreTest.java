@@ -58,7 +58,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
     described(new UUID(1, 1));
 
     assertEquals(
-        List.of("topic 'counters' has 1 partitions, but the call is for partition 1"), failures);
+        List.of("topic 'counters' has 1 partitions, but the request is for partition 1"), failures);
     assertEquals(1, requests.size());
   }
 

@@ -102,7 +102,7 @@ public final class CommandDeadlines {
               if (!isFirst) {
                 throw new JournalException(
                     ErrorCode.REQUEST_TIMED_OUT,
-                    "the call has reached the leader too late. Nothing was written. Check the cluster with bin/tidemark status");
+                    "the request reached the leader too late. Nothing was written. Check the cluster with bin/tidemark status");
               }
               // The caller still waits: the log's time has jumped, or a leader has just returned.
               return run(command, validMs, false);

@@ -95,7 +95,7 @@ public final class LeadershipHandoff {
     if (poll != null && poll.hasAnswer(PeerCapabilityPoller.WOULD_LEAD) && waitUntil == NEVER) {
       waitUntil = host.now() + HAND_OVER_NANOS;
       host.warn(
-          "hands the lead to a replica that can run a call which fails here: "
+          "hands the leadership to a replica that can run a request which fails here: "
               + failure.getMessage());
     }
     return poll == null || isWorthWaiting(poll);

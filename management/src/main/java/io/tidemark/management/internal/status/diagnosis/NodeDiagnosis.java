@@ -57,9 +57,9 @@ final class NodeDiagnosis {
     } else if (state == ClusterView.State.UNREACHABLE) {
       String why =
           broker.fenced() || view.controller() < 0
-              ? "Its process was not seen to end: the network is cut, or its machine hangs or is off."
+              ? "Its process was not seen to exit: there is a network partition, or its host hangs or is off."
                   + votesLeft()
-              : "The controller still receives its heartbeats: the network between the two is cut, or it does not run the module management.";
+              : "The controller still receives its heartbeats: there is a network partition between the two nodes, or it does not run the management module.";
       found.add(
           Kind.NODE_UNREACHABLE.of(
               "Node %s (%s) does not answer node %s. %s", id, broker.address(), view.self(), why));
@@ -145,7 +145,7 @@ final class NodeDiagnosis {
       if (id < other && theirs != null && theirs.silent().contains(id)) {
         found.add(
             Kind.NODE_UNREACHABLE.of(
-                "Nodes %s and %s both run, but do not reach each other: the network between them is cut.",
+                "Nodes %s and %s both run, but do not reach each other: there is a network partition between them.",
                 id, other));
       }
     }

@@ -32,7 +32,8 @@ public record Problem(
   Problem withoutData() {
     return text.length() == summary.length()
         ? this
-        : withData("The details need a login that may read machines and entities.").withWork(null);
+        : withData("The details need a login that may read state machines and entities.")
+            .withWork(null);
   }
 
   /** Causes come before their effects. {@code docs/how-to/operating.md} explains each kind. */
@@ -58,7 +59,7 @@ public record Problem(
         "Start the node again. If it is gone for good, drain it, or wait: other nodes replace it after tidemark.healing.replace-down-node-after."),
     NODE_UNREACHABLE(
         Severity.WARNING,
-        "Ask that node for its status, too. If it answers, check the network and firewalls between the nodes. If not, check its machine."),
+        "Ask that node for its status, too. If it answers, check the network and firewalls between the nodes. If not, check its host."),
     NODE_FENCED(
         Severity.WARNING,
         "This is usual for some seconds after a start. If it lasts, read the node's log."),
@@ -87,7 +88,7 @@ public record Problem(
     DISK_SPACE_LOW(Severity.INFO, "Delete records, or enlarge the disk."),
     FOLLOWER_BEHIND(
         Severity.WARNING,
-        "Wait if the lag shrinks. If it grows, check the node's disk, processor and network, and tidemark.replication.throttled-rate."),
+        "Wait if the lag shrinks. If it grows, check the node's disk, CPU and network, and tidemark.replication.throttled-rate."),
     CLOCK_SKEW(
         Severity.WARNING,
         "Synchronize the clocks, for example with NTP. Timers and retention use the time that most nodes agree on."),
@@ -113,7 +114,7 @@ public record Problem(
         "Start the receiving type, or repair its partitions. The messages are kept and retried."),
     MACHINE_FAILED(
         Severity.WARNING,
-        "The machine's data is unchanged. Its calls fail unless another replica can read it. Deploy code that can read it to this node."),
+        "The state machine's data is unchanged. Requests to it fail unless another replica can read it. Deploy code that can read it to this node."),
     MACHINE_DIVERGED(
         Severity.WARNING,
         "The node takes the leader's state. Look for a clock, randomness or a changed state in the event handlers."),
@@ -131,7 +132,7 @@ public record Problem(
         Severity.WARNING,
         "Run nodes in at least three racks, and wait until the controller has spread the voters and replicas. Reassign or unpin partitions that you placed by hand."),
     NO_STANDBY(
-        Severity.WARNING, "Wait while the nodes load. Start each type of machines on each node."),
+        Severity.WARNING, "Wait while the nodes load. Start each state machine type on each node."),
     VOTERS_SETTING_OUTDATED(
         Severity.INFO, "List three nodes in that setting before the node's next start."),
     BACKUP_OVERDUE(

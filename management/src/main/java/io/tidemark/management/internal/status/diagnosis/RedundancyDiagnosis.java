@@ -97,7 +97,7 @@ final class RedundancyDiagnosis {
         });
     check(
         Kind.NO_STANDBY,
-        "The loss of one node would stop calls to %s: fewer than two replicas have loaded the state.",
+        "The loss of one node would stop requests to %s: fewer than two replicas have loaded the state.",
         this::lacksStandby);
   }
 

@@ -206,7 +206,7 @@ class ClusterStatusReportTest {
   void a_silent_node_is_unreachable() {
     apply(new MetadataRecord.BrokerFenced(3, image.brokers().get(3).epoch(), true));
     peers.put(3, NodeObservation.without(Contact.SILENT));
-    assertOnly(Kind.NODE_UNREACHABLE, "the network is cut");
+    assertOnly(Kind.NODE_UNREACHABLE, "there is a network partition");
   }
 
   @Test
@@ -539,7 +539,7 @@ class ClusterStatusReportTest {
     Problem problem = Kind.BACKGROUND_TASK_FAILED.of("Job 'a: b. c' fails.").withData("secret");
 
     assertEquals(
-        "Job 'a: b. c' fails. The details need a login that may read machines and entities.",
+        "Job 'a: b. c' fails. The details need a login that may read state machines and entities.",
         problem.withoutData().text());
   }
 
