@@ -66,6 +66,9 @@ public final class LogRecovery {
   private int goodSegment;
 
   private long goodEnd;
+  /** Whether only zeros follow that write in its segment, so that they need not be read again. */
+  private boolean endsInZeros;
+
   private long scanned;
   private long highest;
 
@@ -109,8 +112,9 @@ public final class LogRecovery {
     }
     int first = firstToScan();
     scan(first);
-    scanBeyond();
     Segment last = segments.get(goodSegment);
+    endsInZeros = !last.hasBytesBehind(goodEnd);
+    scanBeyond();
     if (highest < marks.deleted() && durable <= marks.deleted()) {
       return drop(0);
     }
@@ -269,6 +273,9 @@ public final class LogRecovery {
       Segment segment = segments.get(i);
       long from = i == goodSegment ? goodEnd : SegmentHeader.SIZE;
       durable = Math.max(durable, segment.header.durableSequenceNr());
+      if (i == goodSegment && endsInZeros) {
+        continue;
+      }
       EntryCursor cursor = new EntryCursor(segment, from, segment.allocated());
       while (cursor.search()) {
         durable = Math.max(durable, cursor.durableSequenceNr());
@@ -278,7 +285,7 @@ public final class LogRecovery {
 
   private long truncateAndFlush(int first) throws IOException {
     Segment last = segments.get(goodSegment);
-    long cut = last.hasBytesBehind(goodEnd) ? last.allocated() - goodEnd : 0;
+    long cut = endsInZeros ? 0 : last.allocated() - goodEnd;
     boolean removed = segments.size() - 1 > goodSegment;
     while (segments.size() - 1 > goodSegment) {
       Segment unreachable = segments.remove(segments.size() - 1);
@@ -297,7 +304,7 @@ public final class LogRecovery {
     }
     for (Segment segment : segments.subList(first, segments.size())) {
       long from = Math.min(durable, settled);
-      segment.settle(segment.index.positionBefore(from));
+      segment.settle(segment.index.positionBefore(from), endsInZeros && segment.equals(last));
     }
     if (cut > 0) {
       LOG.warn(

@@ -187,14 +187,17 @@ public class Segment implements FileRegion.Source {
    * Truncates the segment at {@link #end} permanently: zeros the bytes after it, writes the bytes
    * from the given position on again, and flushes all. Writing them again matters after a failed
    * flush, because the page cache may hold bytes that the kernel will not write anymore.
+   *
+   * @param endsInZeros whether the caller has checked that only zeros follow the end
    */
-  public void settle(long from) throws IOException {
+  public void settle(long from, boolean endsInZeros) throws IOException {
+    long limit = endsInZeros ? end : allocated;
     files.use(
         file,
         Access.WRITE,
         channel -> {
           ByteBuffer chunk = ByteBuffer.allocate(64 * 1024);
-          for (long at = from; at < allocated; at += chunk.limit()) {
+          for (long at = from; at < limit; at += chunk.limit()) {
             chunk.clear().limit((int) Math.min(chunk.capacity(), allocated - at));
             DurableFiles.readFully(channel, chunk, at);
             int keep = (int) Math.max(0, Math.min(chunk.limit(), end - at));

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.journal.segment.SegmentFiles;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import java.nio.file.StandardOpenOption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LogRecoveryTest {
+  private static final Path THREAD_IO = Path.of("/proc/thread-self/io");
   private static final String BIG = "x".repeat(700);
 
   @TempDir Path directory;
@@ -54,6 +57,24 @@ class LogRecoveryTest {
 
     assertEquals(1, fixture.log("a").recover());
     assertEquals(0, fixture.logs().cutBytes());
+  }
+
+  @Test
+  void preallocated_zeros_are_read_only_once() throws IOException {
+    assumeTrue(Files.isReadable(THREAD_IO), "only Linux counts the bytes that a thread reads");
+    int zeros = 4 << 20;
+    fixture.commit("a", 1, "one");
+    Files.write(onlySegment(), new byte[zeros], StandardOpenOption.APPEND);
+    fixture.restart();
+    long before = bytesRead();
+
+    assertEquals(1, fixture.log("a").recover());
+
+    assertThat(bytesRead() - before).isLessThan(2L * zeros);
+  }
+
+  private static long bytesRead() throws IOException {
+    return Long.parseLong(Files.readAllLines(THREAD_IO).get(0).replace("rchar: ", ""));
   }
 
   @Test
