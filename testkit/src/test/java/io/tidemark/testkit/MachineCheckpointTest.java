@@ -1,11 +1,17 @@
 package io.tidemark.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -45,6 +51,41 @@ class MachineCheckpointTest {
     kit.stop(1);
     appliedEvents.set(0);
     kit.restart(1);
+  }
+
+  @Test
+  void a_checkpoint_from_before_a_compaction_is_deleted_even_if_its_type_is_never_started_again()
+      throws IOException {
+    try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
+      Path directory = FlippedBit.directoryOf(kit, 1);
+      add(kit, counter, "first");
+      kit.stop(1);
+      Path checkpoint;
+      try (Stream<Path> files = Files.walk(directory)) {
+        checkpoint = files.filter(it -> it.endsWith("streams")).findFirst().orElseThrow();
+      }
+      byte[] outdated = Files.readAllBytes(checkpoint);
+      kit.restart(1);
+      add(kit, counter, "second");
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () ->
+                  kit.client()
+                      .admin()
+                      .compact(counter.topic())
+                      .toCompletableFuture()
+                      .join()
+                      .skipped()
+                      .isEmpty());
+      kit.stop(1);
+      Files.write(checkpoint, outdated);
+
+      kit.restart(1);
+
+      await().atMost(Duration.ofMinutes(1)).until(() -> Files.notExists(checkpoint));
+      assertThat(add(kit, counter, "third")).isEqualTo(3);
+    }
   }
 
   @Test

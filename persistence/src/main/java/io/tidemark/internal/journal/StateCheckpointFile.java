@@ -7,6 +7,7 @@ import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -14,6 +15,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -85,6 +87,43 @@ public final class StateCheckpointFile implements CheckpointStore {
         LOG.warn("Cannot write the checkpoint {}; the next start reads more: {}", path, "" + e);
       }
       return false;
+    }
+  }
+
+  /**
+   * Deletes a checkpoint that compaction has passed, because it may contain replies and IDs that
+   * the log has erased. The log's replica calls this, since the application may never start the
+   * state machine type again. A race with a writer can at worst delete a newer checkpoint, which
+   * only costs time at the next start.
+   */
+  public void deleteIfBelow(long compactedTo) {
+    Path path = location.get();
+    for (Path file : List.of(DurableFiles.next(path), path)) {
+      try {
+        // An empty file has nothing to erase, and a writer may just have created it.
+        if (Files.size(file) > 0 && offsetOf(file) < compactedTo) {
+          Files.delete(file);
+        }
+      } catch (NoSuchFileException e) {
+        // There is nothing to erase.
+      } catch (IOException e) {
+        failures.reportBriefly("Deleting an outdated checkpoint", e);
+        LOG.warn(
+            "Cannot delete the checkpoint {}, which may contain erased data. The node tries again at the next compaction or start: {}",
+            file,
+            "" + e);
+      }
+    }
+  }
+
+  /** Returns 0 for an unreadable file, which is useless but may still contain erased data. */
+  private static long offsetOf(Path file) throws NoSuchFileException {
+    try (DataInputStream in = new DataInputStream(Files.newInputStream(file))) {
+      return StateCheckpoint.readOrigin(in).offset();
+    } catch (NoSuchFileException e) {
+      throw e;
+    } catch (IOException e) {
+      return 0;
     }
   }
 

@@ -69,15 +69,11 @@ public record StateCheckpoint(
   static StateCheckpoint read(InputStream from, long bytes, long heapBytes) throws IOException {
     CheckedInputStream checked = new CheckedInputStream(from, new CRC32C());
     DataInputStream in = new DataInputStream(checked);
-    int version = in.readInt();
-    if (version != VERSION) {
-      throw new IOException("it has version %s instead of %s".formatted(version, VERSION));
-    }
+    Origin origin = readOrigin(in);
     // The checksum comes last, so it cannot prevent the allocations below.
     if (bytes > heapBytes / 4) {
       throw new IOException("its %s bytes exceed a quarter of the heap".formatted(bytes));
     }
-    Origin origin = new Origin(in.readUTF(), in.readUTF(), in.readLong(), in.readInt());
     int fieldBytes = readCount(in, bytes);
     if (fieldBytes > heapBytes / 64) {
       throw new IOException(
@@ -97,6 +93,15 @@ public record StateCheckpoint(
       throw new IOException("its checksum does not match");
     }
     return new StateCheckpoint(origin, fields, bulk, indexes);
+  }
+
+  /** Reads only the beginning of a checkpoint, and therefore does not verify the checksum. */
+  public static Origin readOrigin(DataInputStream in) throws IOException {
+    int version = in.readInt();
+    if (version != VERSION) {
+      throw new IOException("it has version %s instead of %s".formatted(version, VERSION));
+    }
+    return new Origin(in.readUTF(), in.readUTF(), in.readLong(), in.readInt());
   }
 
   private static int readCount(DataInputStream in, long max) throws IOException {

@@ -82,6 +82,10 @@ record ReplicatedSession(long id, long secret, long acknowledged, List<Replies> 
     return kept.get(kept.size() - 1).next();
   }
 
+  boolean hasReplies() {
+    return kept.get(0).first() < next();
+  }
+
   long keepFrom() {
     return kept.get(0).offset();
   }

@@ -143,10 +143,9 @@ final class SessionCommandProcessor {
     heardAt.put(session.id(), applier.now());
     List<ByteBuffer> commands = pending.commands;
     long acknowledged = Math.max(session.acknowledged(), request.position());
-    if (commands.isEmpty()
-        && acknowledged >= session.next()
-        && session.bytesFrom(0) > SessionRequest.IDLE_REPLY_BYTES) {
-      // Otherwise each replica would keep the last replies until the session's next command.
+    if (commands.isEmpty() && acknowledged >= session.next() && session.hasReplies()) {
+      // Otherwise each replica would keep the last replies until the session's next command,
+      // which may never come. Even a small reply can quote data that must be erased.
       write(
           session,
           session.id(),

@@ -261,15 +261,18 @@ class StateExceptionGuardTest {
   }
 
   @Test
-  void an_idle_session_keeps_a_large_reply_only_until_it_is_acknowledged() {
-    call(Kind.COMMANDS, "x".repeat(20_000));
+  void an_idle_session_keeps_even_a_small_reply_only_until_it_is_acknowledged() {
+    call(Kind.COMMANDS, "x".repeat(1_000));
     call(Kind.COMMANDS);
-    assertThat(((LogApplier) host).runtime.checkpoint().remaining()).isGreaterThan(20_000);
+    assertThat(((LogApplier) host).runtime.checkpoint().remaining()).isGreaterThan(1_000);
 
     acknowledged = 1;
     call(Kind.COMMANDS);
 
     assertThat(((LogApplier) host).runtime.checkpoint().remaining()).isLessThan(1_000);
+    long applied = host.applied();
+    call(Kind.COMMANDS);
+    assertThat(host.applied()).as("further renewals write nothing").isEqualTo(applied);
     assertEquals(List.of("a"), replies(Kind.COMMANDS, "a"));
   }
 }

@@ -12,6 +12,7 @@ import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.internal.controller.actor.ControllerReplica;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.journal.StateCheckpointFile;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RuntimeSettings;
@@ -25,6 +26,7 @@ import io.tidemark.internal.replica.actor.PartitionReplica;
 import io.tidemark.internal.replica.actor.ThreadSafeThrottle;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.security.RequestGate;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.io.IOException;
@@ -217,6 +219,14 @@ public final class NodeReplicas {
 
   private LogAccess.StorageContext storageContext(String journal) {
     return new LogAccess.StorageContext(
-        journal, SNAPSHOTS, storage.eventReader(), cache, storage::diskFull, storage::freeBytes);
+        journal,
+        SNAPSHOTS,
+        storage.eventReader(),
+        cache,
+        storage::diskFull,
+        storage::freeBytes,
+        (persistenceId, compactedTo) ->
+            new StateCheckpointFile(storage, persistenceId, BackgroundFailures.get(system))
+                .deleteIfBelow(compactedTo));
   }
 }

@@ -66,6 +66,7 @@ public final class LogRecovery {
   private int goodSegment;
 
   private long goodEnd;
+
   /** Whether only zeros follow that write in its segment, so that they need not be read again. */
   private boolean endsInZeros;
 

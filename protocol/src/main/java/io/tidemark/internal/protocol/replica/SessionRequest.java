@@ -38,7 +38,7 @@ public record SessionRequest(
   /** A session ends after this time without a request (M7). */
   public static final long SESSION_TIMEOUT_NANOS = 60_000_000_000L;
 
-  /** An idle session may keep replies of this size. More are worth a request and a record. */
+  /** An idle client acknowledges replies up to this size only when it next renews its session. */
   public static final int IDLE_REPLY_BYTES = 16 << 10;
 
   /** A watch without a change is answered after this time. */

@@ -33,7 +33,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -52,6 +54,8 @@ public final class LogAccess {
    * @param cacheBudget memory limit for all caches of the node
    * @param diskFull returns why records are rejected; null while there is enough disk space
    * @param freeBytes returns the free disk space that a cleaning pass may use
+   * @param eraseCheckpoint deletes the state checkpoint of a persistence ID if it is below the
+   *     offset up to which the log is compacted; blocks on the disk
    */
   public record StorageContext(
       String journal,
@@ -59,7 +63,8 @@ public final class LogAccess {
       JournalEntrySource source,
       LogTailCache.Budget cacheBudget,
       Supplier<String> diskFull,
-      LongSupplier freeBytes) {}
+      LongSupplier freeBytes,
+      ObjLongConsumer<String> eraseCheckpoint) {}
 
   public static final String CLIENT_DISPATCHER = NodeDiskReads.CLIENT_DISPATCHER;
 
@@ -71,6 +76,7 @@ public final class LogAccess {
   private final NodeDiskReads reads;
   private final Supplier<String> diskFull;
   private final LongSupplier freeBytes;
+  private final LongConsumer eraseCheckpoint;
   private final ClusterClock clock;
   private ActorRef<PartitionLog.Command> writer;
   private LogEvent writing;
@@ -97,6 +103,7 @@ public final class LogAccess {
     this.diskFull = storage.diskFull();
     this.clock = ClusterClock.get(context.getSystem());
     this.freeBytes = storage.freeBytes();
+    this.eraseCheckpoint = offset -> storage.eraseCheckpoint().accept(persistenceId, offset);
     this.blocking =
         context
             .getSystem()
@@ -135,7 +142,15 @@ public final class LogAccess {
   }
 
   void recovered(LogState recovered) {
-    state = recovered;
+    setState(recovered);
+  }
+
+  private void setState(LogState next) {
+    long compactedTo = next.cleaning().highWatermark();
+    if (compactedTo > state.cleaning().highWatermark()) {
+      blocking.execute(() -> eraseCheckpoint.accept(compactedTo));
+    }
+    state = next;
   }
 
   /** The log after its last durable event. */
@@ -155,7 +170,7 @@ public final class LogAccess {
 
   /** The event in flight is durable, so its records can be read. */
   public void persisted(LogState after) {
-    state = after;
+    setState(after);
     if (writing instanceof LogEvent.BatchesAppended appended && recycler.release(appended)) {
       cache.clear();
     } else if (writing instanceof LogEvent.BatchesAppended appended) {

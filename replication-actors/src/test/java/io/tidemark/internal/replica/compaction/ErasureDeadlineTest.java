@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Weeks in the life of a log whose deleted data must be erased within seven days. */
@@ -76,6 +77,35 @@ class ErasureDeadlineTest {
           assertThat(partition.records(1)).doesNotContain(":k" + (day - 6) + "=secret");
         });
     assertThat(sweeps).hasSizeBetween(10, 16);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"7, 28, 64", "13, 2, 4"})
+  void the_rewrites_of_two_weeks_depend_on_the_time_between_the_two_lags(
+      int maxLagDays, int least, int most) {
+    partition =
+        CompactedPartition.internal(
+            new CompactionSettings(DAY, 0.5, 7 * DAY, maxLagDays * DAY), TINY);
+    partition.write(BALLAST);
+
+    for (int hour = 0; hour < 21 * 24; hour += 3) {
+      partition.write("anna=" + hour);
+      hours(3);
+    }
+
+    assertThat(sweeps).hasSizeBetween(least, most);
+  }
+
+  @Test
+  void a_deleted_key_leaves_a_quiet_log_within_twice_the_maximum_lag() {
+    given(0);
+    partition.write("anna=");
+
+    hours(7 * 24);
+    assertThat(partition.records(1)).contains("anna").doesNotContain("secret");
+
+    hours(7 * 24);
+    assertThat(partition.records(1)).doesNotContain("anna");
   }
 
   @Test
