@@ -519,11 +519,7 @@ public final class MachineMutants {
           ParkedWorkEntry it = ((MachinesStatus) status()).oldestParked();
           if (it != null && keys.test(it.key())) {
             command(
-                new MachineCall(
-                        MachineOperation.DISCARD_TIMER,
-                        it.id(),
-                        it.key(),
-                        CommandRecordingMachine.payload(""))
+                new MachineCall(MachineOperation.DISCARD_TIMER, it.id(), it.key(), Payload.NONE)
                     .encode());
           }
         }
