@@ -121,7 +121,7 @@ public final class SimulatedBroker {
 
   private void tick() {
     repairs.scrub();
-    give(new BrokerInput.StandbysLoaded(standbySet.loaded(node.clock())));
+    give(new BrokerInput.StandbysLoaded(standbySet.loaded(node.clock()), standbySet.calling()));
     give(node.checkDisk());
     give(new BrokerInput.ClockRead(sim.clocks.ownMs(node)));
     give(new BrokerInput.TimePassed());

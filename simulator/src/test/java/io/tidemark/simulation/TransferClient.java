@@ -8,6 +8,7 @@ import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.machine.internal.core.messaging.AcceptedMessageIds.LastAcceptedId;
 import io.tidemark.machine.internal.core.messaging.Delivery;
 import io.tidemark.machine.internal.core.messaging.SimMachines.Work;
 import io.tidemark.machine.internal.core.model.MachineCall;
@@ -132,7 +133,8 @@ public final class TransferClient {
             random.uuid(),
             sim.transfers.partitionOf(it.other()),
             AccountMachine.typeOf(it.other()),
-            List.of(message.value()));
+            List.of(message.value()),
+            LastAcceptedId.NONE);
     SessionRequest request =
         new SessionRequest(
             sim.transfers.partitionOf(it.account()),

@@ -138,7 +138,7 @@ public class BrokerCore {
     } else if (input instanceof BrokerInput.PeerDied died) {
       reportDead(died.brokerId(), died.incarnation(), now, out);
     } else if (input instanceof BrokerInput.StandbysLoaded loaded) {
-      lifecycle.setLoaded(loaded.partitions());
+      lifecycle.setLoaded(loaded.partitions(), loaded.calling());
     } else if (input instanceof BrokerInput.LeaveRequested) {
       leaveRequested = true;
       lifecycle.leave(now);

@@ -83,6 +83,10 @@ public sealed interface BrokerInput {
   /** Expected every {@code BrokerCore.TICK_NANOS}. */
   record TimePassed() implements BrokerInput {}
 
-  /** All partitions whose hot standbys on this broker could lead at once. */
-  record StandbysLoaded(List<PartitionId> partitions) implements BrokerInput {}
+  /**
+   * All partitions whose hot standbys on this broker could lead at once, and all that may be
+   * running external calls.
+   */
+  record StandbysLoaded(List<PartitionId> partitions, List<PartitionId> calling)
+      implements BrokerInput {}
 }

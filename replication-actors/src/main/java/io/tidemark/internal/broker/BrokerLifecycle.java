@@ -31,6 +31,8 @@ final class BrokerLifecycle {
   /** So that a heartbeat fits into any frame. */
   private static final int MAX_LOADED = 2_000;
 
+  private static final int MAX_CALLING = 500;
+
   private static final long ANSWER_NANOS = 1_000_000_000;
   private static final long RETRY_NANOS = 100_000_000;
 
@@ -51,6 +53,7 @@ final class BrokerLifecycle {
   private long brokerEpoch = -1;
   private boolean leaveRequested;
   private List<PartitionId> loaded = List.of();
+  private List<PartitionId> calling = List.of();
 
   BrokerLifecycle(RegisterBroker registration, RequestIdGenerator ids) {
     this.registration = registration;
@@ -79,10 +82,12 @@ final class BrokerLifecycle {
                     metadataOffset,
                     phase == Phase.LEAVING,
                     loaded,
-                    clock.reading(now))));
+                    clock.reading(now),
+                    calling)));
   }
 
-  void setLoaded(Collection<PartitionId> standbys) {
+  void setLoaded(Collection<PartitionId> standbys, Collection<PartitionId> withCalls) {
+    calling = withCalls.stream().limit(MAX_CALLING).toList();
     loaded = standbys.stream().limit(MAX_LOADED).toList();
   }
 

@@ -209,7 +209,8 @@ final class ActiveController {
         changes,
         effects,
         () ->
-            LoadedStandbys.beingReassigned(changes.image())
+            standbys
+                .reviewReassignments(changes.image(), nowNanos)
                 .forEach(partition -> changes.reelect(partition, PartitionLeaderElection::elect)));
     attempt(changes, effects, () -> uncleanElections.decide(changes, nowNanos, effects));
     attempt(changes, effects, () -> leaderRebalancer.step(changes, nowNanos));

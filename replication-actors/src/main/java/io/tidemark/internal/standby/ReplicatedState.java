@@ -108,6 +108,11 @@ public interface ReplicatedState {
     return false;
   }
 
+  /** True makes a reassignment keep this replica until another leader has the outcomes (E17). */
+  default boolean mayRunExternalCalls() {
+    return false;
+  }
+
   /** False makes the controller prefer other replicas as leaders (M4). */
   default boolean isHealthy() {
     return true;

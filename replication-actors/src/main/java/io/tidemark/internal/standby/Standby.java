@@ -288,6 +288,7 @@ public final class Standby implements CoordinatorCore {
         setup.partition(),
         leader != null && leader.isActive(),
         applier.isCaughtUp() && applier.state.isHealthy(),
+        applier.state.mayRunExternalCalls(),
         applier.applied(),
         applier.runtime.sessions.size(),
         sender.time.earliestMs(),

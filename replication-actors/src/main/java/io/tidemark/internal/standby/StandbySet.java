@@ -35,6 +35,7 @@ public final class StandbySet {
   private final Map<PartitionId, MetadataImage> running = new LinkedHashMap<>();
 
   private final Map<PartitionId, Long> loadedUntil = new HashMap<>();
+  private final Set<PartitionId> calling = new LinkedHashSet<>();
   private MetadataImage image = MetadataImage.EMPTY;
 
   public StandbySet(int self) {
@@ -55,6 +56,7 @@ public final class StandbySet {
         running.keySet().stream().filter(partitionId -> !isHere(partitionId)).toList();
     stopped.forEach(running::remove);
     stopped.forEach(loadedUntil::remove);
+    stopped.forEach(calling::remove);
     List<PartitionId> told =
         topics.stream()
             .flatMap(topic -> image.partitionsOf(topic).stream())
@@ -107,6 +109,11 @@ public final class StandbySet {
    * stays: its command would be retried on the next leader, and block that one, too.
    */
   public void reported(StandbyStatus status, long now) {
+    if (status.calling() && running.containsKey(status.partition())) {
+      calling.add(status.partition());
+    } else {
+      calling.remove(status.partition());
+    }
     if (status.loaded() && running.containsKey(status.partition())) {
       loadedUntil.put(status.partition(), status.leads() ? Long.MAX_VALUE : now + LOADED_NANOS);
     } else {
@@ -119,6 +126,11 @@ public final class StandbySet {
     return running.keySet().stream()
         .filter(partitionId -> loadedUntil.getOrDefault(partitionId, now) > now)
         .toList();
+  }
+
+  /** The partitions whose standbys may be running external calls. */
+  public List<PartitionId> calling() {
+    return List.copyOf(calling);
   }
 
   /** The newest metadata. */

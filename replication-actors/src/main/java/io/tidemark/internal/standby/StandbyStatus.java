@@ -8,6 +8,7 @@ import io.tidemark.internal.protocol.PartitionId;
  *
  * @param leads whether it runs commands
  * @param loaded whether it could lead at once
+ * @param calling whether it may be running external calls
  * @param applied all records below this offset are applied
  * @param atMs when this was true, in ms since the epoch. It stays behind while a handler blocks
  * @param state the result of {@code ReplicatedState.status}
@@ -17,6 +18,7 @@ public record StandbyStatus(
     PartitionId partition,
     boolean leads,
     boolean loaded,
+    boolean calling,
     long applied,
     int sessions,
     long atMs,

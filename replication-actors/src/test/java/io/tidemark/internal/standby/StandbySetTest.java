@@ -57,10 +57,11 @@ class StandbySetTest {
   void a_silent_follower_counts_as_loaded_for_3_s_and_a_silent_leader_stays() {
     set.host("hosted");
     set.imageChanged(cluster.image);
-    set.reported(new StandbyStatus("hosted", partition, false, true, 0, 0, 0, null), 0);
+    set.reported(new StandbyStatus("hosted", partition, false, true, false, 0, 0, 0, null), 0);
     assertEquals(List.of(partition), set.loaded(2_999_999_999L));
     assertEquals(List.of(), set.loaded(3_000_000_000L));
-    set.reported(new StandbyStatus("hosted", partition, true, true, 0, 0, 0, null), 0);
+    set.reported(new StandbyStatus("hosted", partition, true, true, true, 0, 0, 0, null), 0);
+    assertEquals(List.of(partition), set.calling());
     assertEquals(List.of(partition), set.loaded(3_000_000_000L));
   }
 }

@@ -184,7 +184,12 @@ final class TransferMutants {
       }
       Delivery right = Delivery.decode(LengthPrefixedList.split(request.calls()).get(0));
       Delivery wrong =
-          new Delivery(clusterOf(right, standby), right.from(), right.type(), messagesOf(right));
+          new Delivery(
+              clusterOf(right, standby),
+              right.from(),
+              right.type(),
+              messagesOf(right),
+              right.accepted());
       int removed = right.messages().size() - wrong.messages().size();
       super.session(
           standby,

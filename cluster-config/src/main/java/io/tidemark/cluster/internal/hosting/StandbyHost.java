@@ -90,6 +90,7 @@ public final class StandbyHost implements NodeObserver {
         new InitialLoadTracker(
             node.self(), it -> node.replicas().status(it, null, false).endOffset(), this::applied);
     node.replicas().setLoaded(this::loaded);
+    node.replicas().setCalling(this::calling);
   }
 
   /**
@@ -222,6 +223,10 @@ public final class StandbyHost implements NodeObserver {
   /** The partitions whose standbys could lead at once. */
   public synchronized List<PartitionId> loaded() {
     return standbySet.loaded(System.nanoTime());
+  }
+
+  private synchronized List<PartitionId> calling() {
+    return standbySet.calling();
   }
 
   /** Lets all replicas write their checkpoints in parallel, before the node stops. */

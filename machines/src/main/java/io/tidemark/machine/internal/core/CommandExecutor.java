@@ -75,7 +75,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     PendingWorkSearch search =
         new PendingWorkSearch(parts.timers, due, parts.outgoing, sender, log);
     this.inspections = new MachineInspector<>(host, logic, store, search);
-    this.receiver = new MessageReceiver(host, log, parts.marks, runner);
+    this.receiver = new MessageReceiver(host, log, parts.marks, sender, runner);
   }
 
   @Override

@@ -337,6 +337,12 @@ public final class MachineHost<S> implements ReplicatedState {
   }
 
   @Override
+  public boolean mayRunExternalCalls() {
+    // An idle leader counts too, because it can start an attempt before the next heartbeat.
+    return steps == null ? !parts.timers.formerAttempts.isEmpty() : parts.attempts.isInUse();
+  }
+
+  @Override
   public boolean isHealthy() {
     return parts.succession.isFitToLead() && (steps != null || !store.hasUnchecked());
   }

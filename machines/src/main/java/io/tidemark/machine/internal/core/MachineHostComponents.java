@@ -66,7 +66,8 @@ public final class MachineHostComponents<S> {
     this.parkedMessages =
         new ParkedMessages(timers, stopwatch, host.memory(MemoryCategory.TIMERS), salt);
     this.sender =
-        new MessageChannel.Sender(logic.name(), host, outgoing, host.memory(MemoryCategory.WRITES));
+        new MessageChannel.Sender(
+            logic.name(), host, outgoing, host.memory(MemoryCategory.WRITES), marks);
   }
 
   /**

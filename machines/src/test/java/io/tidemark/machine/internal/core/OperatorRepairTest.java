@@ -175,7 +175,10 @@ class OperatorRepairTest {
             "{\"text\":\"a\",\"more\":1}",
             "{\"text\":\"a\"} {}",
             "[".repeat(3_000))) {
-      assertThat(send("SetReason", json).reason()).as(json).contains("in the form {\"text\":\"\"}");
+      assertThat(send("SetReason", json).reason())
+          .as(json)
+          .contains("in the form {\"text\":\"\"}")
+          .doesNotContain("stored");
     }
     assertThat(send("SetReason", " ".repeat(5_000)).error()).isEqualTo(ErrorCode.MESSAGE_TOO_LARGE);
     leaders.pass(100);

@@ -172,6 +172,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param wantShutdown whether it requests a controlled shutdown: it wants to hand over its
    *     leaderships
    * @param loaded partitions whose hot standbys on this broker could lead at once
+   * @param calling partitions whose replicas on this broker may be running external calls
    */
   record Heartbeat(
       int brokerId,
@@ -179,8 +180,20 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       long metadataOffset,
       boolean wantShutdown,
       @OptionalField List<PartitionId> loaded,
-      ClockReading clock)
+      ClockReading clock,
+      @OptionalField List<PartitionId> calling)
       implements ControllerRequest {
+
+    /** For a broker that runs no external calls. */
+    public Heartbeat(
+        int brokerId,
+        long brokerEpoch,
+        long metadataOffset,
+        boolean wantShutdown,
+        List<PartitionId> loaded,
+        ClockReading clock) {
+      this(brokerId, brokerEpoch, metadataOffset, wantShutdown, loaded, clock, List.of());
+    }
 
     @Override
     public RequiredPermission access() {

@@ -405,7 +405,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
 
   private Behavior<BrokerMessage> onTick(Tick tick) {
 
-    run(new BrokerInput.StandbysLoaded(running.loaded()));
+    run(new BrokerInput.StandbysLoaded(running.loaded(), running.calling()));
     run(disk.check());
     run(new BrokerInput.ClockRead(System.currentTimeMillis()));
     tickAt = Long.MAX_VALUE;

@@ -15,7 +15,8 @@ import java.util.Set;
  * Tracks which replicas have loaded their partition's state machines or journal state into memory,
  * as reported in the brokers' heartbeats. The active controller prefers these hot standbys as
  * leaders, because they can serve requests without first replaying the log (M4). For the same
- * reason, a reassignment keeps its old replicas until the new ones have loaded.
+ * reason, a reassignment keeps its old replicas until the new ones have loaded. It also keeps an
+ * old replica that runs external calls, until the next leader has collected their outcomes (E17).
  *
  * <p>This information is not stored in the metadata log. Losing it is harmless, because it only
  * decides between replicas that can all lead safely.
@@ -26,12 +27,22 @@ public final class LoadedStandbys {
 
   private static final int MAX_MOVES = 100;
 
+  private static final long MAX_CALL_WAIT_NANOS = 300_000_000_000L;
+
+  private final Map<Integer, Set<PartitionId>> callingByBroker = new HashMap<>();
+
+  /** Since when a reassignment has had its new leader, and all of its new replicas in sync. */
+  private final Map<PartitionId, Long> handedOverAt = new HashMap<>();
+
+  private long reviewedAt;
+
   private final Map<Integer, Set<PartitionId>> byBroker = new HashMap<>();
 
   /** Since when a follower has been loaded while its leader is not. */
   private Map<PartitionId, Long> waitingSince = Map.of();
 
-  public void reported(int broker, List<PartitionId> loaded) {
+  public void reported(int broker, List<PartitionId> loaded, List<PartitionId> calling) {
+    callingByBroker.put(broker, Set.copyOf(calling));
     byBroker.put(broker, Set.copyOf(loaded));
   }
 
@@ -46,11 +57,7 @@ public final class LoadedStandbys {
    */
   boolean delaysReassignment(
       PartitionId partition, ReplicaAssignment assignment, MetadataImage image) {
-    List<Integer> hosts =
-        image.hostsOf(image.topicsById().get(partition.topicId()).name()).stream()
-            .map(StateMachineHosts.Host::brokerId)
-            .filter(id -> image.brokers().get(id).eligible())
-            .toList();
+    List<Integer> hosts = liveHosts(partition, image);
     // After a controller failover, an old replica counts as loaded until its first heartbeat.
     return assignment.adding().stream()
             .anyMatch(id -> hosts.contains(id) && !isLoaded(partition, id))
@@ -59,12 +66,52 @@ public final class LoadedStandbys {
             .anyMatch(id -> isLoaded(partition, id) || !byBroker.containsKey(id));
   }
 
-  /** The partitions whose reassignments may be waiting for their new replicas to load. */
-  public static List<PartitionId> beingReassigned(MetadataImage image) {
-    return image.hostings().keySet().stream()
-        .flatMap(topic -> image.partitionsOf(topic).stream())
-        .filter(id -> !image.partition(id).removing().isEmpty())
+  /**
+   * Returns whether completing a reassignment now would remove a replica whose external calls the
+   * next leader would then repeat. Waiting is useless if no remaining replica can adopt them.
+   */
+  boolean awaitsCalls(PartitionId partition, ReplicaAssignment assignment, MetadataImage image) {
+    List<Integer> hosts = liveHosts(partition, image);
+    return reviewedAt - handedOverAt.getOrDefault(partition, reviewedAt) < MAX_CALL_WAIT_NANOS
+        && assignment.target().stream()
+            .anyMatch(id -> hosts.contains(id) && mayReport(byBroker, id, partition))
+        && assignment.removing().stream()
+            .filter(id -> hosts.contains(id) && image.partition(partition).isr().contains(id))
+            .anyMatch(id -> mayReport(callingByBroker, id, partition));
+  }
+
+  /** After a controller failover, anything is possible until the broker's first heartbeat. */
+  private static boolean mayReport(
+      Map<Integer, Set<PartitionId>> reports, int broker, PartitionId partition) {
+    return !reports.containsKey(broker) || reports.get(broker).contains(partition);
+  }
+
+  private static List<Integer> liveHosts(PartitionId partition, MetadataImage image) {
+    return image.hostsOf(image.topicsById().get(partition.topicId()).name()).stream()
+        .map(StateMachineHosts.Host::brokerId)
+        .filter(id -> image.brokers().get(id).eligible())
         .toList();
+  }
+
+  /** Returns the partitions whose reassignments may be waiting, and times their wait for calls. */
+  public List<PartitionId> reviewReassignments(MetadataImage image, long now) {
+    List<PartitionId> moving =
+        image.hostings().keySet().stream()
+            .flatMap(topic -> image.partitionsOf(topic).stream())
+            .filter(id -> !image.partition(id).removing().isEmpty())
+            .toList();
+    List<PartitionId> handedOver =
+        moving.stream().filter(id -> isHandedOver(image.partition(id))).toList();
+    handedOverAt.keySet().retainAll(Set.copyOf(handedOver));
+    handedOver.forEach(id -> handedOverAt.putIfAbsent(id, now));
+    callingByBroker.keySet().retainAll(image.brokers().keySet());
+    reviewedAt = now;
+    return moving;
+  }
+
+  private static boolean isHandedOver(PartitionState state) {
+    List<Integer> target = ReplicaAssignment.of(state).target();
+    return target.contains(state.leader()) && state.isr().containsAll(target);
   }
 
   /** The partitions whose leaders stay unloaded, for example because they have older code. */

@@ -131,12 +131,16 @@ public final class MetadataBatchBuilder {
         id -> !TopicName.hasStandbys(topic.name()) || standbys.isLoaded(partition, id);
     Predicate<ReplicaAssignment> awaitsLoading =
         assignment -> standbys.delaysReassignment(partition, assignment, image);
+    Predicate<ReplicaAssignment> awaitsCalls =
+        assignment -> standbys.awaitsCalls(partition, assignment, image);
     if (offline.isEmpty()) {
-      return new PartitionLeaderElection(image.brokers(), topic.config(), isLoaded, awaitsLoading);
+      return new PartitionLeaderElection(
+          image.brokers(), topic.config(), isLoaded, awaitsLoading, awaitsCalls);
     }
     Map<Integer, RegisteredBroker> brokers = new HashMap<>(image.brokers());
     offline.forEach(id -> brokers.computeIfPresent(id, (same, broker) -> broker.asFenced(false)));
-    return new PartitionLeaderElection(brokers, topic.config(), isLoaded, awaitsLoading);
+    return new PartitionLeaderElection(
+        brokers, topic.config(), isLoaded, awaitsLoading, awaitsCalls);
   }
 
   public void changeNode(int brokerId, UnaryOperator<NodeState> change) {

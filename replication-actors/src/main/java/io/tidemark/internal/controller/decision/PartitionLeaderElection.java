@@ -34,28 +34,32 @@ public final class PartitionLeaderElection {
   private final TopicConfig config;
   private final IntPredicate isLoaded;
   private final Predicate<ReplicaAssignment> awaitsLoading;
+  private final Predicate<ReplicaAssignment> awaitsCalls;
 
   /**
    * @param brokers the brokers after the change that caused the election; a broker whose replica of
    *     this partition is offline counts as fenced
    */
   public PartitionLeaderElection(Map<Integer, RegisteredBroker> brokers, TopicConfig config) {
-    this(brokers, config, broker -> true, assignment -> false);
+    this(brokers, config, broker -> true, assignment -> false, assignment -> false);
   }
 
   /**
    * @param isLoaded whether a replica could lead at once; see {@link LoadedStandbys}
    * @param awaitsLoading whether a reassignment must wait until its new replicas have loaded
+   * @param awaitsCalls whether a reassignment must wait for the external calls of an old replica
    */
   PartitionLeaderElection(
       Map<Integer, RegisteredBroker> brokers,
       TopicConfig config,
       IntPredicate isLoaded,
-      Predicate<ReplicaAssignment> awaitsLoading) {
+      Predicate<ReplicaAssignment> awaitsLoading,
+      Predicate<ReplicaAssignment> awaitsCalls) {
     this.brokers = brokers;
     this.config = config;
     this.isLoaded = isLoaded;
     this.awaitsLoading = awaitsLoading;
+    this.awaitsCalls = awaitsCalls;
   }
 
   /**
@@ -236,9 +240,16 @@ public final class PartitionLeaderElection {
         assignment.isInProgress() && awaitsLoading.test(assignment)
             ? assignment
             : assignment.completedBy(chosen.isr());
+    Outcome completed =
+        next == assignment
+            ? chosen
+            : choose(chosen.leader(), next.replicas(), chosen.isr(), complete);
+    // Only the leadership moves for now, so that the new leader can adopt the running calls.
+    boolean keepsOldReplicas =
+        next != assignment && eligible(completed.leader()) && awaitsCalls.test(assignment);
+    Outcome outcome = keepsOldReplicas ? new Outcome(completed.leader(), chosen.isr()) : completed;
+    next = keepsOldReplicas ? assignment : next;
     List<Integer> replicas = next.replicas();
-    Outcome outcome =
-        next == assignment ? chosen : choose(chosen.leader(), replicas, chosen.isr(), complete);
     List<Integer> elr =
         outcome.isr().size() >= config.minIsr(next.replicationFactor())
             ? List.of()

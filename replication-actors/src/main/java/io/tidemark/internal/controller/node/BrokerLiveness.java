@@ -76,7 +76,7 @@ public final class BrokerLiveness {
     if (!isStale) {
       sessions.recordHeartbeat(id, nowNanos);
     }
-    standbys.reported(id, request.loaded());
+    standbys.reported(id, request.loaded(), request.calling());
     if (request.wantShutdown() && !broker.shuttingDown()) {
       changes.add(new BrokerShuttingDown(id, broker.epoch()));
       changes.reelect(Set.of(id), (election, state) -> election.handOver(state, id));

@@ -90,6 +90,7 @@ public final class LocalReplicas {
       new ConcurrentHashMap<>();
 
   private volatile Supplier<List<PartitionId>> loaded = List::of;
+  private volatile Supplier<List<PartitionId>> calling = List::of;
 
   /** From now on, the partition's replica passes session requests to this standby. */
   public void attach(
@@ -103,6 +104,15 @@ public final class LocalReplicas {
 
   public void setLoaded(Supplier<List<PartitionId>> source) {
     loaded = source;
+  }
+
+  public void setCalling(Supplier<List<PartitionId>> source) {
+    calling = source;
+  }
+
+  /** The partitions whose standbys may be running external calls. */
+  public List<PartitionId> calling() {
+    return calling.get();
   }
 
   /** The partitions with loaded standbys. */

@@ -44,7 +44,7 @@ class LoadedStandbysTest {
     cluster.ask(new HostState(new CreateTopic(cluster.topicId(), TOPIC, 1, 1, Map.of()), host));
   }
 
-  private void reportLoaded(int node) {
+  private void reportLoaded(int node, PartitionId... calling) {
     cluster.ask(
         new ControllerRequest.Heartbeat(
             node,
@@ -52,13 +52,46 @@ class LoadedStandbysTest {
             cluster.image.nextOffset(),
             false,
             List.of(partition),
-            ClockReading.NONE));
+            ClockReading.NONE,
+            List.of(calling)));
   }
 
   private List<Integer> replicasAfterCatchingUp() {
     cluster.catchUp();
     cluster.tick();
     return cluster.state(partition).replicas();
+  }
+
+  private void handOverWithRunningCalls() {
+    host(2);
+    reportLoaded(1, partition);
+    reportLoaded(2);
+    assertEquals(List.of(2, 1), replicasAfterCatchingUp());
+    assertEquals(2, cluster.state(partition).leader());
+    assertEquals(List.of(2, 1), cluster.state(partition).isr());
+  }
+
+  @Test
+  void the_old_leader_stays_in_sync_until_its_external_calls_have_ended() {
+    handOverWithRunningCalls();
+
+    reportLoaded(1);
+
+    assertEquals(List.of(2), replicasAfterCatchingUp());
+  }
+
+  @Test
+  void external_calls_delay_a_reassignment_by_at_most_five_minutes() {
+    handOverWithRunningCalls();
+
+    for (int second = 0; second < 300; second++) {
+      assertEquals(List.of(2, 1), cluster.state(partition).replicas());
+      reportLoaded(1, partition);
+      reportLoaded(2);
+      cluster.tickAt(cluster.now + 1_000_000_000L);
+    }
+
+    assertEquals(List.of(2), cluster.state(partition).replicas());
   }
 
   @Test

@@ -316,7 +316,7 @@ final class ContainerFormat implements JsonFormat {
         || container.order() == ContainerType.Order.SORTED
             && !ContainerType.hasOrder(value, elements)) {
       throw new CodecException(
-          "a %s would drop or reorder the stored elements; declare a changed type or order with SchemaChange.convert",
+          "a %s would drop or reorder the elements; declare a changed type or order with SchemaChange.convert",
           container.type().getSimpleName());
     }
     return value;

@@ -110,7 +110,7 @@ record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements Jso
     balance.values().removeIf(it -> it == 0);
     if (!balance.isEmpty()) {
       throw new CodecException(
-          "%s differs from its stored form in %.200s; declare that with SchemaChange.convert",
+          "%s differs from the given JSON in %.200s; declare that with SchemaChange.convert",
           type.getRawClass().getSimpleName(), balance.keySet());
     }
     return value;

@@ -283,7 +283,7 @@ public final class ObjectFormat implements JsonFormat {
     for (int i = 0; i < seen.length; i++) {
       if (!seen[i]) {
         throw CodecException.inField(
-            type, stored.get(i).name(), "it was not stored; declare SchemaChange.addField");
+            type, stored.get(i).name(), "it is missing; declare SchemaChange.addField");
       }
     }
   }

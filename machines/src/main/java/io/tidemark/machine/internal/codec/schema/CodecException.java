@@ -35,7 +35,7 @@ public final class CodecException extends IllegalArgumentException {
 
   public static CodecException changedType(String stored, Class<?> declared) {
     return new CodecException(
-        "the stored '%.40s' is no %s; declare a changed type with SchemaChange.convert",
+        "the value '%.40s' is not a valid %s; declare a changed type with SchemaChange.convert",
         stored, declared.getSimpleName());
   }
 

@@ -21,7 +21,9 @@ public final class AcceptedMessageIds {
   public static final char KIND = 'a';
 
   /** The epoch comes first, because offsets return when the sender's log loses its end. */
-  private record LastAcceptedId(int epoch, long offset) {}
+  public record LastAcceptedId(int epoch, long offset) {
+    public static final LastAcceptedId NONE = new LastAcceptedId(-1, -1);
+  }
 
   private final Map<PartitionId, LastAcceptedId> marks = new LinkedHashMap<>();
 
@@ -45,6 +47,10 @@ public final class AcceptedMessageIds {
     AcceptedMessageIds copy = new AcceptedMessageIds();
     copy.marks.putAll(marks);
     return copy;
+  }
+
+  LastAcceptedId lastFrom(PartitionId from) {
+    return marks.getOrDefault(from, LastAcceptedId.NONE);
   }
 
   boolean covers(PartitionId from, MessageEnvelope it) {

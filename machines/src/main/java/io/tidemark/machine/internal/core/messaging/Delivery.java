@@ -16,8 +16,14 @@ import java.util.UUID;
  * @param cluster the sender's cluster ID (E7)
  * @param type of the sending machines
  * @param messages the values of {@code MessageEnvelope}s
+ * @param accepted the last message that the sender has accepted in the opposite direction
  */
-public record Delivery(UUID cluster, PartitionId from, String type, List<ByteBuffer> messages) {
+public record Delivery(
+    UUID cluster,
+    PartitionId from,
+    String type,
+    List<ByteBuffer> messages,
+    AcceptedMessageIds.LastAcceptedId accepted) {
   private static final int VERSION = 1;
 
   /** Metadata without a broker has no ID. */
@@ -26,11 +32,16 @@ public record Delivery(UUID cluster, PartitionId from, String type, List<ByteBuf
   }
 
   public ByteBuffer encode() {
-    int bytes = 64 + type.length() + messages.stream().mapToInt(LengthPrefixedList::bytesOf).sum();
+    int bytes = 80 + type.length() + messages.stream().mapToInt(LengthPrefixedList::bytesOf).sum();
     FieldWriter out = new FieldWriter(bytes).number(VERSION);
     write(out, cluster);
     write(out, from.topicId());
-    return out.number(from.partition()).text(type).list(messages, FieldWriter::bytes).toBuffer();
+    return out.number(from.partition())
+        .text(type)
+        .list(messages, FieldWriter::bytes)
+        .number(accepted.epoch())
+        .number(accepted.offset())
+        .toBuffer();
   }
 
   private static void write(FieldWriter out, UUID id) {
@@ -47,6 +58,7 @@ public record Delivery(UUID cluster, PartitionId from, String type, List<ByteBuf
         new UUID(in.number(), in.number()),
         new PartitionId(new UUID(in.number(), in.number()), (int) in.number()),
         in.text(),
-        in.list(FieldReader::bytes));
+        in.list(FieldReader::bytes),
+        new AcceptedMessageIds.LastAcceptedId((int) in.number(), in.number()));
   }
 }

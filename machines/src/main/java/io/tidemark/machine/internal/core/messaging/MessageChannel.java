@@ -14,6 +14,7 @@ import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.RecordReader;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.machine.internal.core.messaging.PendingMessages.Entry;
+import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -49,7 +50,11 @@ public final class MessageChannel {
 
   /** What the lanes of a partition share. */
   public record Sender(
-      String type, ReplicatedStateContext host, PendingMessages pending, MemoryAccount memory) {}
+      String type,
+      ReplicatedStateContext host,
+      PendingMessages pending,
+      MemoryAccount memory,
+      AcceptedMessageIds accepted) {}
 
   private final Sender sender;
   private final ReplicatedStateContext host;
@@ -147,7 +152,9 @@ public final class MessageChannel {
     UUID cluster = Delivery.clusterOf(host.image());
     host.deliver(
         to,
-        new Delivery(cluster, host.partition(), sender.type(), values).encode(),
+        new Delivery(
+                cluster, host.partition(), sender.type(), values, sender.accepted().lastFrom(to))
+            .encode(),
         whileOpen(it -> answered(batch, it)));
   }
 
@@ -160,6 +167,12 @@ public final class MessageChannel {
   }
 
   private void fetched(List<Entry> batch, long offset, FetchResponse response) {
+    if (!batch.get(0).equals(queue.peek())) {
+      // A delivery in the opposite direction has acknowledged a part of the batch meanwhile.
+      isBusy = false;
+      advance();
+      return;
+    }
     String error = response.error() == ErrorCode.NONE ? "it is damaged" : response.error().name();
     try {
       if (response.error() == ErrorCode.NONE) {
@@ -196,17 +209,40 @@ public final class MessageChannel {
       failed("its partition %s accepts nothing: %s".formatted(to.partition(), reason));
       return;
     }
-    List<Entry> accepted = batch.subList(0, (int) Math.min(response.position(), batch.size()));
-    long freed = 0;
-    for (Entry entry : accepted) {
-      freed += (long) OWN_BYTES + kept.remove(entry.offset()).remaining();
+    long last = batch.get((int) Math.min(response.position(), batch.size()) - 1).offset();
+    while (!queue.isEmpty() && queue.peek().offset() <= last) {
+      removeOldest();
     }
-    count(-freed);
-    sender.pending().removeBelow(queue, accepted.get(accepted.size() - 1).offset() + 1);
-    acknowledged.run();
     isBusy = false;
     failure = null;
     advance();
+  }
+
+  /**
+   * Removes the messages up to the last one that the receiver has accepted. Returns false if some
+   * of them must first be read from the log, which the next delivery does.
+   */
+  boolean removeThrough(AcceptedMessageIds.LastAcceptedId last) {
+    while (!queue.isEmpty() && queue.peek().offset() <= last.offset()) {
+      ByteBuffer value = kept.get(queue.peek().offset());
+      if (value == null) {
+        return false;
+      }
+      if (MessageEnvelope.read(value).epoch() > last.epoch()) {
+        // This log has lost records, and a new message has reused the offset.
+        break;
+      }
+      removeOldest();
+    }
+    return true;
+  }
+
+  private void removeOldest() {
+    long offset = queue.element().offset();
+    count(-((long) OWN_BYTES + kept.remove(offset).remaining()));
+    sender.pending().removeBelow(queue, offset + 1);
+    failure = null;
+    acknowledged.run();
   }
 
   private void failed(String reason) {
@@ -228,7 +264,7 @@ public final class MessageChannel {
 
   /** Why it has failed for longer than a fail-over takes; or null. */
   String stall() {
-    return host.now() - failingSince >= STALLED_NANOS ? failure : null;
+    return !queue.isEmpty() && host.now() - failingSince >= STALLED_NANOS ? failure : null;
   }
 
   boolean isDueSoon() {

@@ -63,6 +63,12 @@ public final class MessageReceiver {
       return accepted < messages.size() ? messages.get(accepted) : null;
     }
 
+    boolean hasResults() {
+      return messages.stream()
+          .skip(accepted)
+          .anyMatch(it -> it.role() == MessageEnvelope.Role.RESULT);
+    }
+
     void acknowledge() {
       answer.accept(
           refusal != null && accepted == 0
@@ -74,6 +80,7 @@ public final class MessageReceiver {
   private final ReplicatedStateContext host;
   private final ReplicatedStateLog log;
   private final AcceptedMessageIds marks;
+  private final MessageSender sender;
   private final Runner runner;
   private final TimeSlice turn;
 
@@ -86,7 +93,9 @@ public final class MessageReceiver {
       ReplicatedStateContext host,
       ReplicatedStateLog log,
       AcceptedMessageIds committed,
+      MessageSender sender,
       Runner runner) {
+    this.sender = sender;
     this.host = host;
     this.log = log;
     this.marks = committed.copy();
@@ -109,6 +118,11 @@ public final class MessageReceiver {
     }
     while (fresh.next() != null && marks.covers(fresh.delivery.from(), fresh.next())) {
       fresh.accepted++;
+    }
+    if (fresh.hasResults() && !sender.acknowledgeRequests(fresh.delivery)) {
+      // The answer covers only the duplicates, so the other messages are delivered again.
+      fresh.acknowledge();
+      return;
     }
     PendingDelivery replaced =
         fresh.next() == null ? fresh : open.put(fresh.delivery.from(), fresh);

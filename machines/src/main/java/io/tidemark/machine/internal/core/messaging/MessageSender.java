@@ -64,6 +64,13 @@ public final class MessageSender {
       }
     }
 
+    void appendAcknowledgement() {
+      if (isAheadOfLog) {
+        isAheadOfLog = false;
+        pending.appendAcknowledgement(target, host.applied(), log);
+      }
+    }
+
     boolean isOutdated() {
       return !Objects.equals(topic, topicOf(target));
     }
@@ -242,14 +249,32 @@ public final class MessageSender {
     routes.values().forEach(it -> it.lanes.forEach(MessageChannel::advance));
   }
 
-  /** Acknowledgements wait for the tick, because a missing one only causes a duplicate. */
+  /**
+   * Appends the acknowledgement of all requests that this delivery can answer. It must precede
+   * their results in the log, or a later discard would fail a request that has had its result.
+   *
+   * @return false if that is not possible yet
+   */
+  boolean acknowledgeRequests(Delivery results) {
+    for (Route route : routes.values()) {
+      if (route.target.type.equals(results.type())) {
+        if (route.isOutdated()
+            || !route.lanes.get(results.from().partition()).removeThrough(results.accepted())) {
+          return false;
+        }
+        route.appendAcknowledgement();
+      }
+    }
+    return true;
+  }
+
+  /** Other acknowledgements wait for the tick, because a missing one only causes a duplicate. */
   public void timePassed() {
     lookup.timePassed();
     for (Target target : pending.targets()) {
       Route route = routes.get(target);
-      if (route.isAheadOfLog && !log.isBusy()) {
-        route.isAheadOfLog = false;
-        pending.appendAcknowledgement(target, host.applied(), log);
+      if (!log.isBusy()) {
+        route.appendAcknowledgement();
       }
       // A type that starts now must not receive messages whose discard is about to commit.
       if (route.isOutdated() && discards.isEmpty()) {

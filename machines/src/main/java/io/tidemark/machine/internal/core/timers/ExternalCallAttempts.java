@@ -79,18 +79,28 @@ public final class ExternalCallAttempts {
      * none may start.
      */
     Attempt takeNext(ExternalCallPolicy policy) {
-      boolean mayRetry =
-          !retries.isEmpty() && runningRetries < policy.retryConcurrency(!firstAttempts.isEmpty());
-      if (running.size() >= policy.concurrency() || (!mayRetry && firstAttempts.isEmpty())) {
+      Attempt first = oldestUnblocked(firstAttempts);
+      Attempt retry = oldestUnblocked(retries);
+      boolean mayRetry = retry != null && runningRetries < policy.retryConcurrency(first != null);
+      if (running.size() >= policy.concurrency() || (!mayRetry && first == null)) {
         return null;
       }
-      lastWasRetry = mayRetry && (firstAttempts.isEmpty() || !lastWasRetry);
-      Set<Attempt> queue = lastWasRetry ? retries : firstAttempts;
-      Attempt next = queue.iterator().next();
-      queue.remove(next);
+      lastWasRetry = mayRetry && (first == null || !lastWasRetry);
+      Attempt next = lastWasRetry ? retry : first;
+      next.queue().remove(next);
       running.add(next);
       runningRetries += lastWasRetry ? 1 : 0;
       return next;
+    }
+
+    /** Skips blocked calls, whose retries would otherwise use up the limit of their class. */
+    private Attempt oldestUnblocked(Set<Attempt> queue) {
+      for (Attempt attempt : queue) {
+        if (!blocked.contains(attempt.call.progress().id())) {
+          return attempt;
+        }
+      }
+      return null;
     }
   }
 
@@ -125,11 +135,7 @@ public final class ExternalCallAttempts {
     /** Queues the attempt. The consumer gets its outcome on any thread. */
     void start(Consumer<Outcome> consumer) {
       receiver = consumer;
-      if (port.locked(() -> pool.blocked.contains(call.progress().id()))) {
-        // Otherwise, the retries of one call that always blocks would use up its class's limit.
-        consumer.accept(
-            timeout("the function still blocks in an earlier attempt; give its client a timeout"));
-      } else if (port.locked(() -> !isReleased && queue().add(this))) {
+      if (port.locked(() -> !isReleased && queue().add(this))) {
         startNext();
       }
     }
@@ -208,10 +214,13 @@ public final class ExternalCallAttempts {
     }
 
     private void timeOut() {
+      String advice =
+          port.locked(() -> cancel == null)
+              ? "it still blocks its thread, and is not retried on this node until it returns, so give its client a timeout, or raise RetryPolicy.withTimeout"
+              : "if it needs longer, raise RetryPolicy.withTimeout";
       end(
           timeout(
-              "the function gave no result within %s ms; if it needs longer, raise RetryPolicy.withTimeout"
-                  .formatted(policy.timeoutMs())),
+              "the function gave no result within %s ms; %s".formatted(policy.timeoutMs(), advice)),
           true);
     }
 
@@ -305,6 +314,11 @@ public final class ExternalCallAttempts {
       throw new MachineFailure(
           e.error, e.getMessage(), new RequiredCapability.Attempt(request.copy()), e.thrown);
     }
+  }
+
+  /** Returns whether any partition of the type has had a call since this node started. */
+  public boolean isInUse() {
+    return port.locked(() -> !pools.isEmpty());
   }
 
   private String nameOf(TimerRecord call) {

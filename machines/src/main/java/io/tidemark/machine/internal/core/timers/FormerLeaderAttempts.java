@@ -70,6 +70,10 @@ public final class FormerLeaderAttempts {
 
   private final Map<Long, Attempt> byOffset = new HashMap<>();
 
+  public boolean isEmpty() {
+    return byOffset.isEmpty();
+  }
+
   void add(long offset, Attempt attempt) {
     byOffset.put(offset, attempt);
   }

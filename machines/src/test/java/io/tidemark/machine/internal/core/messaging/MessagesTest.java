@@ -344,6 +344,26 @@ class MessagesTest {
         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, leaders.deliver(leaders.deliveries.get(0)).error());
   }
 
+  @Test
+  void a_discard_never_fails_a_request_that_has_had_its_result() {
+    Partition receiver = b;
+    boolean hasMore = true;
+    for (int steps = 0; hasMore; steps++) {
+      String id = "m" + steps;
+      send(id, id, "p");
+      hasMore = leaders.run(steps);
+      leaders.remove(receiver);
+      a.restart();
+      leaders.pass(200);
+      discardTo("b");
+      leaders.pass(200);
+
+      assertThat(a.state(id)).isIn(hasMore ? List.of("", "1", "-p") : List.of("1"));
+      receiver = leaders.start(types.get("b"), 1);
+      leaders.pass(200);
+    }
+  }
+
   private MachineReply discardTo(String type) {
     return a.call(new MachineCall(MachineOperation.DISCARD_MESSAGES, "*", type, Payload.NONE));
   }
@@ -450,7 +470,8 @@ class MessagesTest {
     leaders.pass(0);
     SessionRequest request = leaders.deliveries.get(0);
     Delivery own = Delivery.decode(LengthPrefixedList.split(request.calls()).get(0));
-    ByteBuffer foreign = new Delivery(new UUID(7, 7), own.from(), "a", own.messages()).encode();
+    ByteBuffer foreign =
+        new Delivery(new UUID(7, 7), own.from(), "a", own.messages(), own.accepted()).encode();
 
     for (List<ByteBuffer> parts :
         List.of(List.of(foreign), List.of(LengthPrefixedList.NONE), List.<ByteBuffer>of())) {

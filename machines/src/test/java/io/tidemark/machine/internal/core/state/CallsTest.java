@@ -402,6 +402,7 @@ class CallsTest {
 
     assertEquals(List.of(1, 1), List.of(blocked.size(), charges.size()));
     assertThat(orders.status().oldestParked().reason()).contains("still blocks");
+    assertEquals(1, orders.status().oldestParked().attempts());
     blocked.get(0).run();
     assertTrue(charges.get(1).isCancelled());
     answer(0, "paid");
