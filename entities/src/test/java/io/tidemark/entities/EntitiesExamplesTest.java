@@ -15,6 +15,7 @@ import akka.persistence.query.Offset;
 import akka.persistence.query.typed.EventEnvelope;
 import akka.persistence.typed.PersistenceId;
 import akka.persistence.typed.javadsl.CommandHandler;
+import akka.persistence.typed.javadsl.Effect;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.stream.javadsl.Source;
@@ -54,19 +55,32 @@ class EntitiesExamplesTest {
 
     @Override
     public CommandHandler<Deposit, Integer, Integer> commandHandler() {
-      return (balance, it) -> Effect().persist(it.cents()).thenReply(it.replyTo(), now -> now);
+      return newCommandHandlerBuilder()
+          .forAnyState()
+          .onCommand(Deposit.class, this::onDeposit)
+          .build();
+    }
+
+    private Effect<Integer, Integer> onDeposit(Deposit command) {
+      return Effect()
+          .persist(command.cents())
+          .thenReply(command.replyTo(), newBalance -> newBalance);
     }
 
     @Override
     public EventHandler<Integer, Integer> eventHandler() {
-      return Integer::sum;
+      return Account::applyDeposit;
+    }
+
+    static Integer applyDeposit(Integer balance, Integer depositedCents) {
+      return balance + depositedCents;
     }
   }
 
   private final Map<Long, Integer> stored = new ConcurrentHashMap<>();
 
-  private CompletionStage<?> store(EventEnvelope<Integer> it) {
-    stored.put(it.sequenceNr(), it.event());
+  private CompletionStage<?> updateReadModel(EventEnvelope<Integer> envelope) {
+    stored.put(envelope.sequenceNr(), envelope.event());
     return CompletableFuture.completedFuture(Done.getInstance());
   }
 
@@ -92,14 +106,17 @@ class EntitiesExamplesTest {
     TidemarkClient tidemark = Tidemark.get(system).client();
     SharedNode.kit.createTopic("deposits", 1);
     JournalProjection totals =
-        JournalProjection.<Integer>start(system, "totals", "Account", it -> store(it));
+        JournalProjection.<Integer>start(system, "totals", "Account", this::updateReadModel);
     Outbox outbox =
         Outbox.<Integer, String, String>start(
             system,
             "deposits",
             "Account",
             ProducerSettings.create(tidemark, Serializer.string(), Serializer.string()),
-            it -> List.of(new ProducerRecord<>("deposits", it.persistenceId(), "+" + it.event())));
+            envelope -> {
+              String cents = envelope.event().toString();
+              return List.of(new ProducerRecord<>("deposits", envelope.persistenceId(), cents));
+            });
 
     result(
         AskPattern.<Account.Deposit, Integer>ask(
@@ -111,14 +128,13 @@ class EntitiesExamplesTest {
     Source<EventEnvelope<Integer>, NotUsed> deposits =
         JournalQueries.get(system).currentEventsBySlices("Account", 0, 1023, Offset.noOffset());
     assertEquals(List.of(5), all(deposits.map(EventEnvelope::event)));
-    CompletionStage<Done> seen = totals.awaitEventsOf("Account|anna", Duration.ofSeconds(60));
-    result(seen);
+    CompletionStage<Done> upToDate = totals.awaitEventsOf("Account|anna", Duration.ofSeconds(60));
+    result(upToDate);
     assertEquals(Map.of(1L, 5), stored);
-    assertEquals(List.of("+5"), SharedNode.awaitMessages(SharedNode.kit, "deposits", 1));
+    assertEquals(List.of("5"), SharedNode.awaitMessages(SharedNode.kit, "deposits", 1));
     Instant moment = Instant.now();
     CompletionStage<Integer> balance =
-        ReplicatedJournal.get(system)
-            .stateAt("Account|anna", moment, 0, (Integer sum, Integer cents) -> sum + cents);
+        ReplicatedJournal.get(system).stateAt("Account|anna", moment, 0, Account::applyDeposit);
     assertEquals(5, result(balance));
 
     outbox.stop();

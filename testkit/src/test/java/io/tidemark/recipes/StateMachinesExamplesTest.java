@@ -1,6 +1,5 @@
 package io.tidemark.recipes;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -21,6 +20,8 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.machine.Command;
+import io.tidemark.machine.Effect;
+import io.tidemark.machine.Effects;
 import io.tidemark.machine.MachineRef;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
@@ -35,6 +36,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -49,57 +51,99 @@ import org.pcollections.PMap;
 class StateMachinesExamplesTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
 
-  record Add(long n) implements Command<Long, Long> {}
+  record Add(long amount) implements Command<Long, Long> {}
 
-  record Get() implements Query<Long, Long> {}
+  record GetTotal() implements Query<Long, Long> {}
 
-  record Added(long n) {}
+  record Added(long amount) {}
 
-  static final MachineType<Added, Long> COUNTER =
-      MachineType.<Added, Long>of("counter", 0L)
-          .onCommand(
-              Add.class,
-              (sum, add, effect) -> effect.persist(new Added(add.n())).thenReply(now -> now))
-          .onQuery(Get.class, (sum, get) -> sum)
-          .onEvent(Added.class, (sum, added) -> sum + added.n());
+  static final class Counter {
+    static final MachineType<Added, Long> TYPE =
+        MachineType.<Added, Long>of("counter", 0L)
+            .onCommand(Add.class, Counter::onAdd)
+            .onEvent(Added.class, Counter::onAdded)
+            .onQuery(GetTotal.class, Counter::onGetTotal);
 
-  record Rent(int bike, String rider) implements Command<Station, Boolean> {}
+    static Effect<Added, Long, Long> onAdd(Long total, Add command, Effects<Added, Long> effects) {
+      return effects.persist(new Added(command.amount())).thenReply(newTotal -> newTotal);
+    }
 
-  record Return(int bike) implements Command<Station, Done> {}
+    static Long onAdded(Long total, Added event) {
+      return total + event.amount();
+    }
+
+    static Long onGetTotal(Long total, GetTotal query) {
+      return total;
+    }
+  }
+
+  record Reserve(int bike, String rider) implements Command<Station, ReserveResult> {}
+
+  record Release(int bike, String rider) implements Command<Station, ReleaseResult> {}
+
+  enum ReserveResult {
+    RESERVED,
+    ALREADY_RESERVED
+  }
+
+  enum ReleaseResult {
+    RELEASED,
+    NO_SUCH_RESERVATION
+  }
 
   sealed interface Event {}
 
-  record Rented(int bike, String rider) implements Event {}
+  record Reserved(int bike, String rider) implements Event {}
 
-  record Returned(int bike) implements Event {}
+  record Released(int bike) implements Event {}
 
-  record Station(PMap<Integer, String> riders) {}
+  record Station(PMap<Integer, String> riderByBike) {
+    static final Duration RESERVATION_TIME = Duration.ofMinutes(15);
 
-  static final MachineType<Event, Station> STATION =
-      MachineType.<Event, Station>of("station", new Station(HashTreePMap.empty()))
-          .onCommand(
-              Rent.class,
-              (station, rent, effect) ->
-                  station.riders().containsKey(rent.bike())
-                      ? effect.reply(false)
-                      : effect
-                          .persist(new Rented(rent.bike(), rent.rider()))
-                          .startTimer(
-                              "bike-" + rent.bike(), new Return(rent.bike()), Duration.ofHours(2))
-                          .thenReply(after -> true))
-          .onCommand(
-              Return.class,
-              (station, back, effect) ->
-                  effect
-                      .persist(new Returned(back.bike()))
-                      .cancelTimer("bike-" + back.bike())
-                      .thenReply(after -> Done.done()))
-          .onEvent(
-              Rented.class,
-              (station, it) -> new Station(station.riders().plus(it.bike(), it.rider())))
-          .onEvent(Returned.class, (station, it) -> new Station(station.riders().minus(it.bike())))
-          .withPartitions(1)
-          .withEventRetention(Duration.ofDays(7));
+    static final MachineType<Event, Station> TYPE =
+        MachineType.<Event, Station>of("station", new Station(HashTreePMap.empty()))
+            .onCommand(Reserve.class, Station::onReserve)
+            .onCommand(Release.class, Station::onRelease)
+            .onEvent(Reserved.class, Station::onReserved)
+            .onEvent(Released.class, Station::onReleased)
+            .withPartitions(1)
+            .withEventRetention(Duration.ofDays(1));
+
+    Effect<Event, Station, ReserveResult> onReserve(
+        Reserve command, Effects<Event, Station> effects) {
+      if (riderByBike.containsKey(command.bike())) {
+        return effects.reply(ReserveResult.ALREADY_RESERVED);
+      }
+      Release release = new Release(command.bike(), command.rider());
+      return effects
+          .persist(new Reserved(command.bike(), command.rider()))
+          .startTimer(timerKey(command.bike()), release, RESERVATION_TIME)
+          .thenReply(station -> ReserveResult.RESERVED);
+    }
+
+    Effect<Event, Station, ReleaseResult> onRelease(
+        Release command, Effects<Event, Station> effects) {
+      if (!command.rider().equals(riderByBike.get(command.bike()))) {
+        return effects.reply(ReleaseResult.NO_SUCH_RESERVATION);
+      }
+      return effects
+          .persist(new Released(command.bike()))
+          .cancelTimer(timerKey(command.bike()))
+          .thenReply(station -> ReleaseResult.RELEASED);
+    }
+
+    Station onReserved(Reserved event) {
+      return new Station(riderByBike.plus(event.bike(), event.rider()));
+    }
+
+    Station onReleased(Released event) {
+      return new Station(riderByBike.minus(event.bike()));
+    }
+
+    static String timerKey(int bike) {
+      return "bike-" + bike;
+    }
+  }
 
   private final ActorSystem<?> system = TIDEMARK.node(1);
   private final CompletableFuture<Long> tokenSeen = new CompletableFuture<>();
@@ -110,68 +154,78 @@ class StateMachinesExamplesTest {
 
   @Test
   void a_counter_counts_and_an_idempotency_key_counts_once() throws Exception {
-    MachineRef<Long> visits = Machines.get(system).init(COUNTER).refFor("visits");
+    MachineRef<Long> visits = Machines.get(system).init(Counter.TYPE).refFor("visits");
 
     CompletionStage<Long> afterMyVisit = visits.ask(new Add(1));
-    CompletionStage<Long> total = visits.ask(new Get());
-    Source<Long, NotUsed> totals = visits.watch(new Get());
+    CompletionStage<Long> total = visits.ask(new GetTotal());
+    Source<Long, NotUsed> totals = visits.watch(new GetTotal());
     assertEquals(List.of(1L, 1L), List.of(await(afterMyVisit), await(total)));
 
     for (int attempt = 0; attempt < 2; attempt++) {
-      CompletionStage<Long> once = visits.ask(new Add(5), "order-4711");
-      assertEquals(6, await(once));
+      CompletionStage<Long> newTotal = visits.ask(new Add(5), "request-4711");
+      assertEquals(6, await(newTotal));
     }
     assertEquals(6, await(totals.runWith(Sink.head(), system)));
   }
 
   @Tag("long")
   @Test
-  void a_rented_bike_never_changes_its_rider() {
-    MachineTestKit.simulate(
-        STATION,
-        random ->
-            random.nextBoolean()
-                ? new Rent(random.nextInt(3), "rider-" + random.nextInt(5))
-                : new Return(random.nextInt(3)),
-        (before, after) ->
-            before.riders().entrySet().stream()
-                .allMatch(
-                    it ->
-                        it.getValue()
-                            .equals(after.riders().getOrDefault(it.getKey(), it.getValue()))));
+  void a_reservation_is_never_overwritten() {
+    MachineTestKit.simulate(Station.TYPE, this::randomCommand, this::noBikeChangesItsRider);
+  }
+
+  private Command<Station, ?> randomCommand(Random random) {
+    // With few bikes and riders, commands often compete for the same bike.
+    int bike = random.nextInt(3);
+    String rider = "rider-" + random.nextInt(3);
+    return random.nextBoolean() ? new Reserve(bike, rider) : new Release(bike, rider);
+  }
+
+  private boolean noBikeChangesItsRider(Station before, Station after) {
+    return before.riderByBike().keySet().stream()
+        .filter(after.riderByBike()::containsKey)
+        .allMatch(bike -> before.riderByBike().get(bike).equals(after.riderByBike().get(bike)));
   }
 
   @Test
   void a_consumer_reads_only_the_events() throws Exception {
     TidemarkClient tidemark = Tidemark.get(system).client();
-    MachineSet<Event, Station> stations = Machines.get(system).init(STATION);
+    MachineSet<Event, Station> stations = Machines.get(system).init(Station.TYPE);
 
     Source<Event, Consumer.Control> events =
         Consumer.plainSource(
                 ConsumerSettings.create(
                     tidemark, Deserializer.byteBuffer(), Deserializer.byteBuffer()),
-                Subscriptions.assignmentFromEarliest(new TopicPartition(STATION.topic(), 0)))
+                Subscriptions.assignmentFromEarliest(new TopicPartition(Station.TYPE.topic(), 0)))
             .mapConcat(
                 record -> stations.eventOf(record.value(), record.headers()).stream().toList());
-    assertTrue(await(stations.refFor("harbour").ask(new Rent(7, "Ada"))));
-    assertFalse(await(stations.refFor("harbour").ask(new Rent(7, "Ben"))));
-    assertEquals(Done.done(), await(stations.refFor("harbour").ask(new Return(7))));
+    MachineRef<Station> harbour = stations.refFor("harbour");
+    assertEquals(ReserveResult.RESERVED, await(harbour.ask(new Reserve(7, "Ada"))));
+    assertEquals(ReserveResult.ALREADY_RESERVED, await(harbour.ask(new Reserve(7, "Ben"))));
+    assertEquals(ReleaseResult.NO_SUCH_RESERVATION, await(harbour.ask(new Release(7, "Ben"))));
+    assertEquals(ReleaseResult.RELEASED, await(harbour.ask(new Release(7, "Ada"))));
 
     assertEquals(
-        List.of(new Rented(7, "Ada"), new Returned(7)),
+        List.of(new Reserved(7, "Ada"), new Released(7)),
         await(events.take(2).runWith(Sink.seq(), system)));
   }
 
   @Test
   void the_map_writes_only_with_the_current_revision_and_never_repeats_one() throws Exception {
     ReplicatedMap<String> owners = ReplicatedMap.of(Machines.get(system), "owners", String.class);
+    String key = "tidemark.example";
 
-    CompletionStage<OptionalLong> created = owners.putIfAbsent("tidemark.example", "Ada");
+    CompletionStage<OptionalLong> created = owners.putIfAbsent(key, "Ada");
     CompletionStage<OptionalLong> transferred =
         created.thenCompose(
-            revision -> owners.compareAndSet("tidemark.example", revision.orElseThrow(), "Ben"));
-    Source<Optional<Versioned<String>>, NotUsed> changes = owners.watch("tidemark.example");
-    String key = "tidemark.example";
+            revision -> {
+              if (revision.isEmpty()) {
+                // The domain already had an owner, so there is nothing to transfer.
+                return CompletableFuture.completedFuture(OptionalLong.empty());
+              }
+              return owners.compareAndSet(key, revision.getAsLong(), "Ben");
+            });
+    Source<Optional<Versioned<String>>, NotUsed> changes = owners.watch(key);
     long first = await(created).orElseThrow();
     long second = await(transferred).orElseThrow();
     assertEquals(OptionalLong.empty(), await(owners.putIfAbsent(key, "Cy")));
@@ -195,7 +249,7 @@ class StateMachinesExamplesTest {
 
   private CompletionStage<Done> writeReport(long token) {
     tokenSeen.complete(token);
-    return completedFuture(Done.done());
+    return CompletableFuture.completedFuture(Done.done());
   }
 
   @Test
@@ -203,9 +257,11 @@ class StateMachinesExamplesTest {
     Locks locks = Locks.get(system);
 
     FencedLock lock = locks.acquire("report", Duration.ofSeconds(10));
-    lock.granted()
-        .thenCompose(token -> writeReport(token))
-        .whenComplete((done, failure) -> lock.release());
+    CompletionStage<Done> reportWritten =
+        lock.granted()
+            .thenCompose(fencingToken -> writeReport(fencingToken))
+            .whenComplete((done, failure) -> lock.release());
+    await(reportWritten);
     await(lock.ended());
     await(lock.release());
     assertFalse(lock.isHeld());
@@ -230,7 +286,7 @@ class StateMachinesExamplesTest {
     assertEquals(Optional.empty(), await(locks.holder("report")));
   }
 
-  private Behavior<String> importer(FencedLock lock) {
+  private Behavior<String> createImporter(FencedLock lock) {
     tokenSeen.complete(lock.token());
     return Behaviors.ignore();
   }
@@ -239,7 +295,7 @@ class StateMachinesExamplesTest {
   void an_election_and_a_job_start_and_stop() throws Exception {
     Locks locks = Locks.get(system);
     LeaderElection election =
-        LeaderElection.start(locks, "importer", Duration.ofSeconds(10), lock -> importer(lock));
+        LeaderElection.start(locks, "importer", Duration.ofSeconds(10), this::createImporter);
     ScheduledJob job =
         ScheduledJob.start(
             locks,
