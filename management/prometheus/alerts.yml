@@ -1,4 +1,4 @@
-# Alerts for Prometheus. Each description says what to do; docs/how-to/operating.md says more.
+# Alerts for Prometheus. Each description says what to do; docs/how-to/troubleshooting.md says more.
 groups:
   - name: tidemark
     rules:

@@ -23,7 +23,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs each command of docs/how-to/operating.md in a shell, against three node processes. */
+/**
+ * Runs each command of docs/how-to/operating.md and troubleshooting.md in a shell, against three
+ * node processes.
+ */
 @Tag("long")
 @Tag("share-12")
 class OperatingCommandsTest {
@@ -38,8 +41,10 @@ class OperatingCommandsTest {
 
   @Test
   void each_command_behaves_as_documented() throws Exception {
-    for (String section :
-        Files.readString(Path.of("../docs/how-to/operating.md")).split("\\R#+ ")) {
+    String pages =
+        Files.readString(Path.of("../docs/how-to/operating.md"))
+            + Files.readString(Path.of("../docs/how-to/troubleshooting.md"));
+    for (String section : pages.split("\\R#+ ")) {
       BLOCK
           .matcher(section)
           .results()
@@ -75,7 +80,7 @@ class OperatingCommandsTest {
       cluster.awaitPage(node, STATUS, HEALTHY);
     }
     run(
-        "Is it healthy?",
+        "Check the cluster's health",
         0,
         "All 6 partitions are in sync on 3 nodes",
         HEALTHY,
@@ -83,7 +88,7 @@ class OperatingCommandsTest {
         "OK",
         "tidemark_ready 1");
     run("Upgrade", 0, "Feature level ", "is at feature level");
-    run("The network is cut", 0, "as node 3 saw them");
+    run("Network partition or unreachable node", 0, "as node 3 saw them");
     run("A follower is slow", 0, "\"lag\":0");
     run("A clock is wrong", 0, "UTC");
     run("Change a log level", 0, "\"io.tidemark.replica\":\"DEBUG\"", "ROOT");
@@ -96,13 +101,13 @@ class OperatingCommandsTest {
     run("A node is down", 1, "Node 3 is down");
     run("A log is damaged", 0, "");
     run("Repair a damaged quorum epoch", 0, "is sound");
-    run("A disk is dead", 0, "/");
+    run("A disk has failed", 0, "/");
 
     TemporaryDirectories.delete(cluster.nodes().dataOf(3));
     cluster.nodes().start(3);
     cluster.awaitPage(3, "/ready", "OK");
     cluster.awaitPage(1, STATUS, HEALTHY);
-    run("Pause the moves", 0, "done", "done");
+    run("Pause automatic reassignments", 0, "done", "done");
   }
 
   private void loseMostVoters() throws Exception {
@@ -140,14 +145,14 @@ class OperatingCommandsTest {
     assertThrows(TopicException.class, () -> BlockingRequests.await(admin.unregisterBroker(3)));
     cluster.nodes().kill(3);
     cluster.awaitPage(1, STATUS, "NODE_DOWN");
-    run("Remove a voter without a successor", 0, "done", "done");
+    run("Reduce the number of voters", 0, "done", "done");
     cluster.awaitPage(1, STATUS, "in sync on 2 nodes");
     BlockingRequests.await(admin.unregisterBroker(3));
   }
 
   private void stallGroup() throws Exception {
     cluster.awaitPage(1, STATUS, "Group 'billing' has no members, and has not moved");
-    run("A group does not move", 0, "\"committed\":1200", "\"offset\":1200");
+    run("A consumer group is stuck", 0, "\"committed\":1200", "\"offset\":1200");
   }
 
   private void fork() throws Exception {

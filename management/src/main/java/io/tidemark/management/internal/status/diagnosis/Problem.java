@@ -36,7 +36,9 @@ public record Problem(
             .withWork(null);
   }
 
-  /** Causes come before their effects. {@code docs/how-to/operating.md} explains each kind. */
+  /**
+   * Causes come before their effects. {@code docs/how-to/troubleshooting.md} explains each kind.
+   */
   public enum Kind {
     RESTORE_PENDING(
         Severity.CRITICAL,
@@ -47,7 +49,7 @@ public record Problem(
     RESTORE_CANCELLED(Severity.CRITICAL, "Start all nodes again with empty directories."),
     LEADER_LACKS_RECORDS(
         Severity.CRITICAL,
-        "The leader probably runs on an old copy of its directory. Stop it, and see 'A leader lacks committed records' in docs/how-to/operating.md."),
+        "The leader probably runs on an old copy of its directory. Stop it, and see 'A leader lacks committed records' in docs/how-to/troubleshooting.md."),
     DISK_FAILED(
         Severity.CRITICAL,
         "Check the disk and its mount, and restart the node. If the data is lost, start the node with the same id and an empty directory."),

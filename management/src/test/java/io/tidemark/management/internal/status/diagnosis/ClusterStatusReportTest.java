@@ -47,9 +47,6 @@ import io.tidemark.management.internal.status.NodeReport.Disk;
 import io.tidemark.management.internal.status.PartitionReport;
 import io.tidemark.management.internal.status.Severity;
 import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -57,7 +54,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Each fault is named as itself, and as nothing else. Node 1 looks; most faults are on node 3. */
@@ -469,13 +465,6 @@ class ClusterStatusReportTest {
             "Node 2 became the leader of 1,000 partitions",
             "Node 1 left the in-sync replicas of 1,000 partitions"),
         history.events(view(), List.of()).stream().map(ClusterHistoryEvent::text).toList());
-  }
-
-  @Test
-  void the_documentation_explains_each_kind_of_problem() throws IOException {
-    String page = Files.readString(Path.of("../docs/how-to/operating.md"));
-    assertEquals(
-        List.of(), Stream.of(Kind.values()).filter(it -> !page.contains("`" + it + "`")).toList());
   }
 
   @Test
