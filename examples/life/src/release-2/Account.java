@@ -30,30 +30,40 @@ record Account(long total, PVector<String> lines, String currency) {
       MachineType.<Posted, Account>of("account", new Account(0, TreePVector.empty(), "EUR"))
           .onCommand(
               Transfer.class,
-              (account, it, e) ->
-                  book(e, "sent", it.id, -it.cents)
-                      .send(Account.TYPE, it.to, new Credit(it.id, it.cents))
+              (account, command, effects) ->
+                  book(effects, "sent", command.id, -command.cents)
+                      .send(Account.TYPE, command.to, new Credit(command.id, command.cents))
                       .startTimer(
-                          "settle-" + it.id, new Due("settled", it.id), Duration.ofSeconds(2))
+                          "settle-" + command.id,
+                          new Due("settled", command.id),
+                          Duration.ofSeconds(2))
                       .startTimerAt(
-                          "idle", new Due("idle", it.id), e.now().plus(Duration.ofDays(1)))
+                          "idle",
+                          new Due("idle", command.id),
+                          effects.now().plus(Duration.ofDays(1)))
                       .thenReply(after -> Done.done()))
           .onCommand(
               Credit.class,
-              (account, it, e) ->
-                  book(e, "received", it.id, it.cents).thenReply(after -> Done.done()))
-          .onResult(Credit.class, (account, it, done, e) -> book(e, "confirmed", it.id, 0))
+              (account, command, effects) ->
+                  book(effects, "received", command.id, command.cents)
+                      .thenReply(after -> Done.done()))
+          .onResult(
+              Credit.class,
+              (account, command, done, effects) -> book(effects, "confirmed", command.id, 0))
           .onCommand(
               Due.class,
-              (account, it, e) -> book(e, it.what, it.id, 0).thenReply(after -> Done.done()))
+              (account, command, effects) ->
+                  book(effects, command.what, command.id, 0).thenReply(after -> Done.done()))
           .onQuery(
               Statement.class,
-              (account, it) -> account.total + "\n" + String.join("\n", account.lines))
+              (account, query) -> account.total + "\n" + String.join("\n", account.lines))
           .onEvent(
               Posted.class,
-              (account, it) ->
+              (account, event) ->
                   new Account(
-                      account.total + it.cents, account.lines.plus(it.line), account.currency))
+                      account.total + event.cents,
+                      account.lines.plus(event.line),
+                      account.currency))
           .withSchemaChange(
               SchemaChange.toVersion(2)
                   .renameClass("Booked", Posted.class)
@@ -65,7 +75,7 @@ record Account(long total, PVector<String> lines, String currency) {
                   .addField(Account.class, "currency", "EUR"));
 
   private static Effect.Builder<Posted, Account> book(
-      Effects<Posted, Account> e, String what, long id, long cents) {
-    return e.persist(new Posted(Lines.of(what, id), cents));
+      Effects<Posted, Account> effects, String what, long id, long cents) {
+    return effects.persist(new Posted(Lines.of(what, id), cents));
   }
 }

@@ -1,7 +1,8 @@
 package io.tidemark.example.life;
 
 /**
- * The third release remembers recent lines, in an array that is too short. One line of eight fails.
+ * The deliberate bug of the third release: the array is too short, so about one line in eight
+ * throws an exception.
  */
 final class Lines {
   private static final String[] RECENT = new String[7];

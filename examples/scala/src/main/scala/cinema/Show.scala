@@ -22,27 +22,29 @@ object Show {
   final case class Freed(seat: Int) extends Event
 
   val Type: MachineType[Event, Seats] = MachineType[Event, Seats]("show", Seats(Map.empty))
-    .onCommand[Hold] { (seats, hold, effect) =>
-      if (seats.taken.contains(hold.seat)) effect.reply(Rejected("taken"))
-      else
-        effect
-          .persist(Booked(hold.seat, Booking(hold.customer, paid = false)))
-          .startTimer(s"seat-${hold.seat}", Expire(hold.seat), 15.minutes)
-          .thenReply(_ => Accepted)
-    }
-    .onCommand[Pay] { (seats, pay, effect) =>
-      if (!seats.taken.get(pay.seat).contains(Booking(pay.customer, paid = false))) effect.reply(Rejected("not held"))
-      else
-        effect
-          .persist(Booked(pay.seat, Booking(pay.customer, paid = true)))
-          .cancelTimer(s"seat-${pay.seat}")
-          .thenReply(_ => Accepted)
-    }
-    .onCommand[Expire] { (_, expire, effect) => effect.persist(Freed(expire.seat)).thenReply(_ => Accepted) }
+    .onCommand[Hold](hold)
+    .onCommand[Pay](pay)
+    .onCommand[Expire] { (_, expire, effects) => effects.persist(Freed(expire.seat)).thenReply(_ => Accepted) }
     .onQuery[GetTaken.type] { (seats, _) => seats.taken.keySet }
     .onEvent[Event] {
       case (seats, Booked(seat, booking)) => Seats(seats.taken + (seat -> booking))
       case (seats, Freed(seat))           => Seats(seats.taken - seat)
     }
     .withPartitions(1)
+
+  private def hold(seats: Seats, command: Hold, effects: Effects[Event, Seats]): Effect[Event, Seats, Answer] =
+    if (seats.taken.contains(command.seat)) effects.reply(Rejected("taken"))
+    else
+      effects
+        .persist(Booked(command.seat, Booking(command.customer, paid = false)))
+        .startTimer(s"seat-${command.seat}", Expire(command.seat), 15.minutes)
+        .thenReply(_ => Accepted)
+
+  private def pay(seats: Seats, command: Pay, effects: Effects[Event, Seats]): Effect[Event, Seats, Answer] =
+    if (seats.taken.get(command.seat).contains(Booking(command.customer, paid = false)))
+      effects
+        .persist(Booked(command.seat, Booking(command.customer, paid = true)))
+        .cancelTimer(s"seat-${command.seat}")
+        .thenReply(_ => Accepted)
+    else effects.reply(Rejected("not held"))
 }

@@ -5,6 +5,7 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.persistence.typed.PersistenceId;
 import akka.persistence.typed.javadsl.CommandHandler;
+import akka.persistence.typed.javadsl.Effect;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.RetentionCriteria;
@@ -12,21 +13,25 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.Set;
 
-/** A bank account: nothing in it knows where its events are stored. */
+/** A bank account that uses only Akka's API. The configuration decides where events are stored. */
 final class Account extends EventSourcedBehavior<Account.Command, Account.Event, Account.State> {
 
-  /** What is written to the disk; {@code application.conf} binds it to a serializer. */
+  /** Marks the classes that {@code application.conf} binds to the JSON serializer. */
   interface Stored {}
 
   sealed interface Command {}
 
-  /** Answered with the new balance, once it is on disk. */
+  /** Replies with the new balance after the deposit is stored. */
   record Deposit(long cents, ActorRef<Long> replyTo) implements Command {}
 
-  /** Answered with the new balance, or with −1 when there is not enough. */
-  record Withdraw(long cents, ActorRef<Long> replyTo) implements Command {}
+  record Withdraw(long cents, ActorRef<WithdrawResult> replyTo) implements Command {}
 
   record GetBalance(ActorRef<Long> replyTo) implements Command {}
+
+  enum WithdrawResult {
+    WITHDRAWN,
+    INSUFFICIENT_FUNDS
+  }
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
   @JsonSubTypes({
@@ -58,23 +63,29 @@ final class Account extends EventSourcedBehavior<Account.Command, Account.Event,
   public CommandHandler<Command, Event, State> commandHandler() {
     return newCommandHandlerBuilder()
         .forAnyState()
-        .onCommand(
-            Deposit.class,
-            deposit ->
-                Effect()
-                    .persist(new Deposited(deposit.cents()))
-                    .thenReply(deposit.replyTo(), State::balance))
-        .onCommand(
-            Withdraw.class,
-            (state, withdraw) ->
-                state.balance() < withdraw.cents()
-                    ? Effect().none().thenReply(withdraw.replyTo(), same -> -1L)
-                    : Effect()
-                        .persist(new Withdrawn(withdraw.cents()))
-                        .thenReply(withdraw.replyTo(), State::balance))
-        .onCommand(
-            GetBalance.class, ask -> Effect().none().thenReply(ask.replyTo(), State::balance))
+        .onCommand(Deposit.class, this::deposit)
+        .onCommand(Withdraw.class, this::withdraw)
+        .onCommand(GetBalance.class, this::getBalance)
         .build();
+  }
+
+  private Effect<Event, State> deposit(Deposit command) {
+    return Effect()
+        .persist(new Deposited(command.cents()))
+        .thenReply(command.replyTo(), State::balance);
+  }
+
+  private Effect<Event, State> withdraw(State state, Withdraw command) {
+    if (state.balance() < command.cents()) {
+      return Effect().reply(command.replyTo(), WithdrawResult.INSUFFICIENT_FUNDS);
+    }
+    return Effect()
+        .persist(new Withdrawn(command.cents()))
+        .thenReply(command.replyTo(), updatedState -> WithdrawResult.WITHDRAWN);
+  }
+
+  private Effect<Event, State> getBalance(State state, GetBalance command) {
+    return Effect().reply(command.replyTo(), state.balance());
   }
 
   @Override
@@ -86,13 +97,13 @@ final class Account extends EventSourcedBehavior<Account.Command, Account.Event,
         .build();
   }
 
-  /** A snapshot every 50 events; the two before the newest stay, and the events before those go. */
+  /** Takes a snapshot every 50 events, and deletes the events that the three latest do not need. */
   @Override
   public RetentionCriteria retentionCriteria() {
     return RetentionCriteria.snapshotEvery(50, 2).withDeleteEventsOnSnapshot();
   }
 
-  /** The journal keeps the event and drops the tag. */
+  /** An existing entity can keep its tags: this journal stores the event and ignores them. */
   @Override
   public Set<String> tagsFor(Event event) {
     return Set.of("accounts");

@@ -30,11 +30,11 @@ public final class AccountExample {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /**
-   * What one run of the application saw.
+   * The outcome of one run.
    *
-   * @param before the balance that it found
-   * @param after the balance that it left
-   * @param events those that are still in the journal
+   * @param before the balance that was recovered at the start
+   * @param after the balance at the end
+   * @param events the events that are still in the journal
    */
   record RunResult(long before, long after, List<EventEnvelope> events) {}
 
@@ -54,7 +54,7 @@ public final class AccountExample {
       System.exit(2);
     }
     try {
-      show(runOnce(in(args[0]), 150));
+      show(runOnce(configFor(args[0]), 150));
     } catch (StorageException | StoppedException e) {
       System.err.println("account: " + e.getMessage());
       System.exit(1);
@@ -64,27 +64,33 @@ public final class AccountExample {
   private static void show(RunResult result) {
     System.out.println("balance before " + result.before() + ", after " + result.after());
     System.out.println("events in the journal, after the older ones were deleted:");
-    result.events().forEach(it -> System.out.println(it.sequenceNr() + " " + it.event()));
+    result
+        .events()
+        .forEach(envelope -> System.out.println(envelope.sequenceNr() + " " + envelope.event()));
   }
 
-  /** The application's settings with this directory. */
-  static Config in(String directory) {
+  /** Returns the application's settings, with the given storage directory. */
+  static Config configFor(String directory) {
     return ConfigFactory.parseMap(Map.of("tidemark.storage.directory", directory))
         .withFallback(ConfigFactory.load());
   }
 
-  /** Starts the application, deposits 10 cents several times, withdraws 1, and ends it. */
+  /** Starts an actor system, deposits 10 cents several times, withdraws 1 cent, and shuts down. */
   static RunResult runOnce(Config config, int deposits) throws Exception {
     ActorSystem<Account.Command> account =
         ActorSystem.create(Behaviors.setup(AccountExample::open), "bank", config);
     try {
-      // Throws what is wrong with the directory.
+      // Throws a StorageException with the reason if the directory cannot be used.
       TidemarkStorage.get(account);
       long before = ask(account, Account.GetBalance::new);
       for (int i = 0; i < deposits; i++) {
-        ask(account, replyTo -> new Account.Deposit(10, replyTo));
+        ask(account, (ActorRef<Long> replyTo) -> new Account.Deposit(10, replyTo));
       }
-      long after = ask(account, replyTo -> new Account.Withdraw(1, replyTo));
+      Account.WithdrawResult withdrawal = ask(account, replyTo -> new Account.Withdraw(1, replyTo));
+      if (withdrawal != Account.WithdrawResult.WITHDRAWN) {
+        throw new IllegalStateException("The withdrawal was refused: " + withdrawal);
+      }
+      long after = ask(account, Account.GetBalance::new);
       return new RunResult(before, after, events(account));
     } finally {
       account.terminate();
@@ -92,7 +98,7 @@ public final class AccountExample {
     }
   }
 
-  /** The account, on a storage that works. */
+  /** Starts the account, or stops if the storage cannot be opened, which runOnce then reports. */
   private static Behavior<Account.Command> open(ActorContext<Account.Command> context) {
     try {
       TidemarkStorage.get(context.getSystem());
@@ -102,12 +108,15 @@ public final class AccountExample {
     }
   }
 
-  /** The account's answer; an account whose journal fails stops, and its system with it. */
-  private static long ask(
-      ActorSystem<Account.Command> account, Function<ActorRef<Long>, Account.Command> command)
+  /**
+   * Waits for the reply. A journal failure stops the account and its actor system, in which case
+   * this method fails immediately instead of waiting for the timeout.
+   */
+  private static <R> R ask(
+      ActorSystem<Account.Command> account, Function<ActorRef<R>, Account.Command> command)
       throws Exception {
-    CompletableFuture<Long> answer =
-        AskPattern.<Account.Command, Long>ask(account, command::apply, TIMEOUT, account.scheduler())
+    CompletableFuture<R> answer =
+        AskPattern.<Account.Command, R>ask(account, command::apply, TIMEOUT, account.scheduler())
             .toCompletableFuture();
     account.getWhenTerminated().thenRun(() -> answer.completeExceptionally(new StoppedException()));
     try {

@@ -28,7 +28,7 @@ class AccountExampleTest {
   private Config config() {
     return ConfigFactory.parseString(
             "tidemark.storage.segment { initial-size = 4K, max-size = 4K }")
-        .withFallback(AccountExample.in(directory.toString()));
+        .withFallback(AccountExample.configFor(directory.toString()));
   }
 
   private List<String> files(String folder) throws Exception {
@@ -49,7 +49,8 @@ class AccountExampleTest {
     assertEquals(LongStream.rangeClosed(begin, DEPOSITS + 1).boxed().toList(), numbers);
     assertEquals(new Account.Deposited(10), first.events().get(0).event());
     assertEquals(new Account.Withdrawn(1), first.events().get(first.events().size() - 1).event());
-    List<String> segments = files("journal").stream().filter(it -> it.endsWith(".seg")).toList();
+    List<String> segments =
+        files("journal").stream().filter(name -> name.endsWith(".seg")).toList();
     assertFalse(segments.contains("0000000000000000001.seg"), segments::toString);
     assertTrue(segments.size() > 1, segments::toString);
 

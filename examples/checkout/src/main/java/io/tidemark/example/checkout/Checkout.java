@@ -10,25 +10,30 @@ import io.tidemark.machine.Machines;
 import io.tidemark.serialization.Serializer;
 import java.util.List;
 
-/** Each node starts the three types, and an outbox that publishes the ended orders. */
+/**
+ * Starts the three state machine types on a node, together with an outbox that publishes each
+ * order's outcome to a topic. Call {@link #start} on every node.
+ */
 record Checkout(
     MachineSet<Order.Event, Order> orders,
-    MachineSet<Stock.Moved, Integer> stock,
-    MachineSet<Wallet.Booked, Long> wallets) {
-  static final String ENDED = "orders-ended";
+    MachineSet<Stock.Adjusted, Stock> stock,
+    MachineSet<Wallet.Booked, Wallet> wallets) {
+  static final String ENDED_TOPIC = "orders-ended";
 
-  static Checkout start(ActorSystem<?> system, Payments payments) {
+  static Checkout start(ActorSystem<?> system, PaymentGateway gateway) {
     Machines machines = Machines.get(system);
-    MachineSet<Order.Event, Order> orders = machines.init(Order.TYPE, payments.calls());
+    MachineSet<Order.Event, Order> orders = machines.init(Order.TYPE, Order.calls(gateway));
     var client = Tidemark.get(system).client();
-    var texts = ProducerSettings.create(client, Serializer.string(), Serializer.string());
-    Outbox.start(orders, "ended", texts, Checkout::records);
+    var producerSettings =
+        ProducerSettings.create(client, Serializer.string(), Serializer.string());
+    Outbox.start(orders, "ended", producerSettings, Checkout::toRecords);
     return new Checkout(orders, machines.init(Stock.TYPE), machines.init(Wallet.TYPE));
   }
 
-  private static List<ProducerRecord<String, String>> records(String id, Order.Event event) {
-    return event instanceof Order.Ended it
-        ? List.of(new ProducerRecord<>(ENDED, id, id + " " + it.status()))
-        : List.of();
+  private static List<ProducerRecord<String, String>> toRecords(String orderId, Order.Event event) {
+    if (event instanceof Order.Ended ended) {
+      return List.of(new ProducerRecord<>(ENDED_TOPIC, orderId, orderId + " " + ended.status()));
+    }
+    return List.of();
   }
 }

@@ -4,47 +4,68 @@ import akka.stream.javadsl.Sink;
 import io.tidemark.example.checkout.Order.Status;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Places orders on three nodes, kills one, and prints how the orders end. */
 public final class CheckoutExample {
+  static final int ORDERS = 12;
+
+  private CheckoutExample() {}
+
   public static void main(String[] args) {
     try (TidemarkTestKit nodes = TidemarkTestKit.threeNodes().start()) {
-      run(nodes, new Payments());
+      run(nodes, new FakePaymentGateway());
     }
   }
 
-  static Checkout run(TidemarkTestKit nodes, Payments payments) {
-    nodes.createTopic(Checkout.ENDED, 1, Map.of("retention-time", "7d"));
-    var shops = Stream.of(1, 2, 3).map(id -> Checkout.start(nodes.node(id), payments)).toList();
-    Stream.of(Order.TYPE, Stock.TYPE, Wallet.TYPE).forEach(it -> nodes.awaitInSync(it.topic()));
-    int victim = nodes.leader(Wallet.TYPE, "ada");
-    Checkout shop = shops.get(victim % 3);
-    await(shop.stock().refFor("tea").ask(new Stock.Supply(100)));
-    await(shop.wallets().refFor("ada").ask(new Wallet.Credit(1_000)));
-
-    var ids =
-        IntStream.range(0, 12)
-            .mapToObj(i -> List.of("good-", "bad-", "mute-").get(i % 3) + i)
-            .toList();
-    for (String id : ids) {
-      var cart = new Order.Cart("tea", 1, "ada", "shop", 5, id.split("-")[0]);
-      await(shop.orders().refFor(id).ask(new Order.Place(cart, Duration.ofSeconds(10))));
+  static Checkout run(TidemarkTestKit nodes, PaymentGateway gateway) {
+    nodes.createTopic(Checkout.ENDED_TOPIC, 1, Map.of("retention-time", "7d"));
+    Map<Integer, Checkout> shops = new HashMap<>();
+    for (int nodeId = 1; nodeId <= 3; nodeId++) {
+      shops.put(nodeId, Checkout.start(nodes.node(nodeId), gateway));
     }
-    nodes.kill(victim);
-    var open = await(shop.orders().list("open").runWith(Sink.seq(), nodes.system()));
-    System.out.println("Node " + victim + " is killed. Open orders: " + open);
+    Stream.of(Order.TYPE, Stock.TYPE, Wallet.TYPE).forEach(type -> nodes.awaitInSync(type.topic()));
 
-    for (String id : ids) {
-      var end = shop.orders().refFor(id).watch(new Order.Get()).filter(it -> it != Status.OPEN);
-      System.out.println(id + " is " + await(end.runWith(Sink.head(), nodes.system())));
+    int walletLeader = nodes.leader(Wallet.TYPE, "ada");
+    int survivor = walletLeader % 3 + 1;
+    Checkout shop = shops.get(survivor);
+    await(shop.stock().refFor("tea").ask(new Stock.Restock(100)));
+    await(shop.wallets().refFor("ada").ask(new Wallet.Credit(1_000)));
+    List<String> orderIds = placeOrders(shop);
+
+    nodes.kill(walletLeader);
+    List<String> open = await(shop.orders().list("open").runWith(Sink.seq(), nodes.system()));
+    System.out.println("Killed node " + walletLeader + ". Open orders: " + open);
+
+    for (String orderId : orderIds) {
+      CompletionStage<Status> outcome =
+          shop.orders()
+              .refFor(orderId)
+              .watch(new Order.GetStatus())
+              .filter(status -> status == Status.PAID || status == Status.CANCELLED)
+              .runWith(Sink.head(), nodes.system());
+      System.out.println(orderId + " is " + await(outcome));
     }
     return shop;
+  }
+
+  /** Uses the fake gateway's cards in turn, and names each order after its card. */
+  private static List<String> placeOrders(Checkout shop) {
+    List<String> orderIds = new ArrayList<>();
+    for (int i = 0; i < ORDERS; i++) {
+      String card = FakePaymentGateway.CARDS.get(i % FakePaymentGateway.CARDS.size());
+      String orderId = card + "-" + i;
+      Order.Cart cart = new Order.Cart("tea", 1, "ada", "shop", 5, card);
+      await(shop.orders().refFor(orderId).ask(new Order.Place(cart, Duration.ofSeconds(10))));
+      orderIds.add(orderId);
+    }
+    return orderIds;
   }
 
   static <T> T await(CompletionStage<T> stage) {

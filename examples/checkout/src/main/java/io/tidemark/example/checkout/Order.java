@@ -1,36 +1,65 @@
 package io.tidemark.example.checkout;
 
-import static akka.Done.done;
-
-import akka.Done;
+import io.tidemark.example.checkout.PaymentGateway.CancelCharge;
+import io.tidemark.example.checkout.PaymentGateway.Charge;
+import io.tidemark.example.checkout.PaymentGateway.ChargeResult;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.Effect;
-import io.tidemark.machine.Effect.Builder;
 import io.tidemark.machine.Effects;
+import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Query;
+import io.tidemark.machine.RequestFailure;
+import io.tidemark.machine.RetryPolicy;
 import java.time.Duration;
 import java.time.Instant;
 
 /**
- * An order reserves the stock, debits the buyer, charges the postage to a card, and credits the
- * seller. A refusal or the deadline undoes the earlier steps.
+ * A saga that reserves the stock, debits the price from the buyer's wallet, charges the postage to
+ * a card, and credits the seller.
+ *
+ * <p>No transaction covers these steps, so the result of each step starts the next. If a step is
+ * refused, or the charge fails or misses the deadline, the order compensates the earlier steps.
+ *
+ * <p>Invariant: once the compensations have run, a cancelled order holds no stock and no money.
+ *
+ * @param cart what was ordered, or null until the order is placed
+ * @param deadline when to stop waiting for the card's charge, or null until the order is placed
  */
 record Order(Cart cart, Instant deadline, Status status) {
+  private static final String CHARGE_CALL = "charge";
+  private static final String DEADLINE_TIMER = "deadline";
+
   enum Status {
-    NONE,
+    NEW,
     OPEN,
     PAID,
     CANCELLED
   }
 
-  record Cart(String article, int pieces, String buyer, String seller, long cents, String card) {}
+  record Cart(
+      String article,
+      int quantity,
+      String buyer,
+      String seller,
+      long priceCents,
+      String cardToken) {
+    Cart {
+      if (quantity < 1 || priceCents < 0) {
+        throw new IllegalArgumentException(
+            "A cart needs a positive quantity and a price of at least 0, but has %s and %s."
+                .formatted(quantity, priceCents));
+      }
+    }
+  }
 
-  record Place(Cart cart, Duration limit) implements Command<Order, Done> {}
+  /** Starts the saga. Repeating this command only returns the current status. */
+  record Place(Cart cart, Duration timeLimit) implements Command<Order, Status> {}
 
-  record Expire() implements Command<Order, Done> {}
+  /** Sent only by the deadline's timer, which exists only while the charge is pending. */
+  record Expire() implements Command<Order, Status> {}
 
-  record Get() implements Query<Order, Status> {}
+  record GetStatus() implements Query<Order, Status> {}
 
   sealed interface Event {}
 
@@ -38,73 +67,113 @@ record Order(Cart cart, Instant deadline, Status status) {
 
   record Ended(Status status) implements Event {}
 
-  /** Without the deadline's handler, so that a test can plant a bug there. */
-  static final MachineType<Event, Order> STEPS =
-      MachineType.<Event, Order>of("order", new Order(null, null, Status.NONE))
-          .onCommand(
-              Place.class,
-              (order, it, effects) ->
-                  order.cart == null ? place(it, effects) : effects.reply(done()))
-          .onResult(
-              Stock.Reserve.class,
-              (order, sent, ok, effects) -> ok ? order.debit(effects) : cancel(effects))
-          .onResult(
-              Wallet.Debit.class,
-              (order, sent, ok, effects) -> ok ? order.charge(effects) : order.release(effects))
-          .onResult(
-              Payments.Charge.class,
-              (order, sent, ok, effects) -> ok ? order.pay(effects) : order.refund(effects))
-          .onFailure(Payments.Charge.class, (order, sent, failure, effects) -> order.annul(effects))
-          .onQuery(Get.class, (order, it) -> order.status)
-          .onEvent(Placed.class, (order, it) -> new Order(it.cart, it.deadline, Status.OPEN))
-          .onEvent(Ended.class, (order, it) -> new Order(order.cart, order.deadline, it.status))
+  static final MachineType<Event, Order> TYPE =
+      MachineType.<Event, Order>of("order", new Order(null, null, Status.NEW))
+          .onCommand(Place.class, Order::place)
+          .onCommand(Expire.class, Order::expire)
+          .onResult(Stock.Reserve.class, Order::onReserveResult)
+          .onResult(Wallet.Debit.class, Order::onDebitResult)
+          .onResult(Charge.class, Order::onChargeResult)
+          .onFailure(Charge.class, Order::onChargeFailure)
+          .onQuery(GetStatus.class, (order, query) -> order.status())
+          .onEvent(Placed.class, Order::placed)
+          .onEvent(Ended.class, Order::ended)
           .withList("open", order -> order.status == Status.OPEN);
 
-  static final MachineType<Event, Order> TYPE = STEPS.onCommand(Expire.class, Order::expire);
+  /** Gives up on a charge after three attempts, but retries its compensation until it succeeds. */
+  static ExternalCalls calls(PaymentGateway gateway) {
+    RetryPolicy chargePolicy =
+        RetryPolicy.defaults().withTimeout(Duration.ofSeconds(25)).withMaxAttempts(3);
+    return ExternalCalls.on(Charge.class, chargePolicy, gateway::charge)
+        .on(CancelCharge.class, gateway::cancelCharge);
+  }
 
-  static Effect<Event, Order, Done> place(Place command, Effects<Event, Order> effects) {
+  private Effect<Event, Order, Status> place(Place command, Effects<Event, Order> effects) {
+    if (status != Status.NEW) {
+      return effects.reply(status);
+    }
+    Cart ordered = command.cart();
     return effects
-        .persist(new Placed(command.cart, effects.now().plus(command.limit)))
-        .send(Stock.TYPE, command.cart.article, new Stock.Reserve(command.cart.pieces))
-        .thenReply(after -> done());
+        .persist(new Placed(ordered, effects.now().plus(command.timeLimit())))
+        .send(Stock.TYPE, ordered.article(), new Stock.Reserve(ordered.quantity()))
+        .thenReply(Order::status);
   }
 
-  Builder<Event, Order> debit(Effects<Event, Order> effects) {
-    return effects.none().send(Wallet.TYPE, cart.buyer, new Wallet.Debit(cart.cents));
+  private Effect.Builder<Event, Order> onReserveResult(
+      Stock.Reserve request, Stock.ReserveResult result, Effects<Event, Order> effects) {
+    return switch (result) {
+      case RESERVED -> debitBuyer(effects);
+      case OUT_OF_STOCK -> cancel(effects);
+    };
   }
 
-  Builder<Event, Order> charge(Effects<Event, Order> effects) {
+  private Effect.Builder<Event, Order> onDebitResult(
+      Wallet.Debit request, Wallet.DebitResult result, Effects<Event, Order> effects) {
+    return switch (result) {
+      case DEBITED -> chargeCard(effects);
+      case INSUFFICIENT_FUNDS -> cancelAndRestock(effects);
+    };
+  }
+
+  private Effect.Builder<Event, Order> onChargeResult(
+      Charge request, ChargeResult result, Effects<Event, Order> effects) {
+    return switch (result) {
+      case CHARGED -> creditSeller(effects);
+      case DECLINED -> cancelRestockAndRefund(effects);
+    };
+  }
+
+  /** The gateway may have charged the card although every attempt failed, so cancel the charge. */
+  private Effect.Builder<Event, Order> onChargeFailure(
+      Charge request, RequestFailure failure, Effects<Event, Order> effects) {
+    return cancelRestockAndRefund(effects).call(new CancelCharge(request.orderId()));
+  }
+
+  /** Replaces the pending charge, so that a late result cannot complete the cancelled order. */
+  private Effect<Event, Order, Status> expire(Expire command, Effects<Event, Order> effects) {
+    return cancelRestockAndRefund(effects)
+        .replaceCall(CHARGE_CALL, new CancelCharge(effects.machineId()))
+        .thenReply(Order::status);
+  }
+
+  private Effect.Builder<Event, Order> debitBuyer(Effects<Event, Order> effects) {
+    return effects.none().send(Wallet.TYPE, cart.buyer(), new Wallet.Debit(cart.priceCents()));
+  }
+
+  /** This call has a key only because {@link #expire} must be able to replace it. */
+  private Effect.Builder<Event, Order> chargeCard(Effects<Event, Order> effects) {
     return effects
         .none()
-        .call("card", new Payments.Charge(effects.machineId(), cart.card))
-        .startTimerAt("deadline", new Expire(), deadline);
+        .call(CHARGE_CALL, new Charge(effects.machineId(), cart.cardToken()))
+        .startTimerAt(DEADLINE_TIMER, new Expire(), deadline);
   }
 
-  Builder<Event, Order> pay(Effects<Event, Order> effects) {
+  private Effect.Builder<Event, Order> creditSeller(Effects<Event, Order> effects) {
     return effects
         .persist(new Ended(Status.PAID))
-        .send(Wallet.TYPE, cart.seller, new Wallet.Credit(cart.cents))
-        .cancelTimer("deadline");
+        .send(Wallet.TYPE, cart.seller(), new Wallet.Credit(cart.priceCents()))
+        .cancelTimer(DEADLINE_TIMER);
   }
 
-  Effect<Event, Order, Done> expire(Expire it, Effects<Event, Order> effects) {
-    return annul(effects).thenReply(after -> done());
+  private Effect.Builder<Event, Order> cancelRestockAndRefund(Effects<Event, Order> effects) {
+    return cancelAndRestock(effects)
+        .send(Wallet.TYPE, cart.buyer(), new Wallet.Credit(cart.priceCents()))
+        .cancelTimer(DEADLINE_TIMER);
   }
 
-  /** The card may or may not have been charged. Replacing the charge also drops its result. */
-  Builder<Event, Order> annul(Effects<Event, Order> effects) {
-    return refund(effects).replaceCall("card", new Payments.Annul(effects.machineId()));
+  private Effect.Builder<Event, Order> cancelAndRestock(Effects<Event, Order> effects) {
+    return cancel(effects).send(Stock.TYPE, cart.article(), new Stock.Restock(cart.quantity()));
   }
 
-  Builder<Event, Order> refund(Effects<Event, Order> effects) {
-    return release(effects).send(Wallet.TYPE, cart.buyer, new Wallet.Credit(cart.cents));
+  private Effect.Builder<Event, Order> cancel(Effects<Event, Order> effects) {
+    return effects.persist(new Ended(Status.CANCELLED));
   }
 
-  Builder<Event, Order> release(Effects<Event, Order> effects) {
-    return cancel(effects).send(Stock.TYPE, cart.article, new Stock.Supply(cart.pieces));
+  private Order placed(Placed event) {
+    return new Order(event.cart(), event.deadline(), Status.OPEN);
   }
 
-  static Builder<Event, Order> cancel(Effects<Event, Order> effects) {
-    return effects.persist(new Ended(Status.CANCELLED)).cancelTimer("deadline");
+  private Order ended(Ended event) {
+    return new Order(cart, deadline, event.status());
   }
 }

@@ -1,28 +1,49 @@
 package io.tidemark.example.checkout;
 
+import akka.Done;
 import io.tidemark.machine.Command;
+import io.tidemark.machine.Effect;
+import io.tidemark.machine.Effects;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Query;
 
-/** The free pieces of one article. */
-final class Stock {
-  record Reserve(int pieces) implements Command<Integer, Boolean> {}
+/** A state machine that counts the available items of one article, and refuses to oversell. */
+record Stock(int available) {
+  enum ReserveResult {
+    RESERVED,
+    OUT_OF_STOCK
+  }
 
-  record Supply(int pieces) implements Command<Integer, Integer> {}
+  record Reserve(int quantity) implements Command<Stock, ReserveResult> {}
 
-  record Free() implements Query<Integer, Integer> {}
+  record Restock(int quantity) implements Command<Stock, Done> {}
 
-  record Moved(int pieces) {}
+  record GetAvailable() implements Query<Stock, Integer> {}
 
-  static final MachineType<Moved, Integer> TYPE =
-      MachineType.<Moved, Integer>of("stock", 0)
-          .onCommand(
-              Reserve.class,
-              (free, it, e) ->
-                  free < it.pieces
-                      ? e.reply(false)
-                      : e.persist(new Moved(-it.pieces)).thenReply(after -> true))
-          .onCommand(Supply.class, (s, it, e) -> e.persist(new Moved(it.pieces)).thenReply(n -> n))
-          .onQuery(Free.class, (free, it) -> free)
-          .onEvent(Moved.class, (free, it) -> free + it.pieces);
+  record Adjusted(int difference) {}
+
+  static final MachineType<Adjusted, Stock> TYPE =
+      MachineType.<Adjusted, Stock>of("stock", new Stock(0))
+          .onCommand(Reserve.class, Stock::reserve)
+          .onCommand(Restock.class, Stock::restock)
+          .onQuery(GetAvailable.class, (stock, query) -> stock.available())
+          .onEvent(Adjusted.class, Stock::adjusted);
+
+  private Effect<Adjusted, Stock, ReserveResult> reserve(
+      Reserve command, Effects<Adjusted, Stock> effects) {
+    if (available < command.quantity()) {
+      return effects.reply(ReserveResult.OUT_OF_STOCK);
+    }
+    return effects
+        .persist(new Adjusted(-command.quantity()))
+        .thenReply(stock -> ReserveResult.RESERVED);
+  }
+
+  private Effect<Adjusted, Stock, Done> restock(Restock command, Effects<Adjusted, Stock> effects) {
+    return effects.persist(new Adjusted(command.quantity())).thenReply(stock -> Done.done());
+  }
+
+  private Stock adjusted(Adjusted event) {
+    return new Stock(available + event.difference());
+  }
 }

@@ -1,28 +1,48 @@
 package io.tidemark.example.checkout;
 
+import akka.Done;
 import io.tidemark.machine.Command;
+import io.tidemark.machine.Effect;
+import io.tidemark.machine.Effects;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Query;
 
-/** The money of one person. It is never negative. */
-final class Wallet {
-  record Debit(long cents) implements Command<Long, Boolean> {}
+/** A state machine that holds the money of one buyer or seller, and refuses an overdraft. */
+record Wallet(long balanceCents) {
+  enum DebitResult {
+    DEBITED,
+    INSUFFICIENT_FUNDS
+  }
 
-  record Credit(long cents) implements Command<Long, Long> {}
+  record Debit(long cents) implements Command<Wallet, DebitResult> {}
 
-  record Balance() implements Query<Long, Long> {}
+  record Credit(long cents) implements Command<Wallet, Done> {}
 
+  record GetBalance() implements Query<Wallet, Long> {}
+
+  /** A change of the balance, which is negative for a debit. */
   record Booked(long cents) {}
 
-  static final MachineType<Booked, Long> TYPE =
-      MachineType.<Booked, Long>of("wallet", 0L)
-          .onCommand(
-              Debit.class,
-              (cents, it, e) ->
-                  cents < it.cents
-                      ? e.reply(false)
-                      : e.persist(new Booked(-it.cents)).thenReply(after -> true))
-          .onCommand(Credit.class, (s, it, e) -> e.persist(new Booked(it.cents)).thenReply(n -> n))
-          .onQuery(Balance.class, (cents, it) -> cents)
-          .onEvent(Booked.class, (cents, it) -> cents + it.cents);
+  static final MachineType<Booked, Wallet> TYPE =
+      MachineType.<Booked, Wallet>of("wallet", new Wallet(0))
+          .onCommand(Debit.class, Wallet::debit)
+          .onCommand(Credit.class, Wallet::credit)
+          .onQuery(GetBalance.class, (wallet, query) -> wallet.balanceCents())
+          .onEvent(Booked.class, Wallet::booked);
+
+  private Effect<Booked, Wallet, DebitResult> debit(
+      Debit command, Effects<Booked, Wallet> effects) {
+    if (balanceCents < command.cents()) {
+      return effects.reply(DebitResult.INSUFFICIENT_FUNDS);
+    }
+    return effects.persist(new Booked(-command.cents())).thenReply(wallet -> DebitResult.DEBITED);
+  }
+
+  private Effect<Booked, Wallet, Done> credit(Credit command, Effects<Booked, Wallet> effects) {
+    return effects.persist(new Booked(command.cents())).thenReply(wallet -> Done.done());
+  }
+
+  private Wallet booked(Booked event) {
+    return new Wallet(balanceCents + event.cents());
+  }
 }

@@ -1,2 +1,2 @@
-/** An example: a checkout of three types of machines. Start with {@code Order}. */
+/** A checkout saga across three state machine types and a payment API. Start with {@code Order}. */
 package io.tidemark.example.checkout;

@@ -6,117 +6,135 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.Done;
 import io.tidemark.example.checkout.Order.Status;
-import io.tidemark.machine.ExternalCalls;
-import io.tidemark.machine.MachineType;
 import io.tidemark.testkit.MachineTestKit;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.Predicate;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The machines without a node, in virtual time. */
+/** Tests the saga in virtual time, without starting a node. */
 class OrderTest {
-  private static Order.Place place(int cents, String card) {
-    var cart = new Order.Cart("tea", 1, "ada", "shop", cents, card);
-    return new Order.Place(cart, Duration.ofMinutes(15));
+  private static final Duration TIME_LIMIT = Duration.ofMinutes(1);
+  private static final int INITIAL_STOCK = 5;
+  private static final long INITIAL_CENTS = 100;
+
+  private final FakePaymentGateway gateway = new FakePaymentGateway();
+
+  @Test
+  void a_valid_card_pays_the_seller_and_the_order_does_not_expire() {
+    MachineTestKit kit = shopWithOrder(FakePaymentGateway.VALID_CARD);
+
+    kit.advance(TIME_LIMIT);
+
+    assertEquals(Set.of("order-1"), paidOrders(kit));
+    assertEquals(new Wallet(30), kit.state(Wallet.TYPE, "shop"));
   }
 
   @Test
-  void the_deadline_refunds_an_order_whose_charge_has_no_answer() {
-    var kit = MachineTestKit.of(Order.TYPE, Stock.TYPE, Wallet.TYPE);
-    kit.withExternalCalls(new Payments().calls());
-    kit.ask(Stock.TYPE, "tea", new Stock.Supply(5));
-    kit.ask(Wallet.TYPE, "ada", new Wallet.Credit(100));
-
-    kit.ask(Order.TYPE, "order-1", place(30, "mute"));
-    kit.settle();
-    assertEquals(70, kit.state(Wallet.TYPE, "ada"));
+  void the_deadline_cancels_an_order_whose_charge_gets_no_response() {
+    MachineTestKit kit = shopWithOrder(FakePaymentGateway.HANGING_CARD);
+    assertEquals(new Wallet(70), kit.state(Wallet.TYPE, "ada"));
     assertEquals(List.of("order-1"), kit.list(Order.TYPE, "open"));
 
-    kit.advance(Duration.ofMinutes(15));
-    assertEquals(100, kit.state(Wallet.TYPE, "ada"));
-    assertEquals(Status.CANCELLED, kit.ask(Order.TYPE, "order-1", new Order.Get()));
+    kit.advance(TIME_LIMIT);
+
+    assertCompensated(kit);
+  }
+
+  @Test
+  void a_charge_that_keeps_failing_cancels_the_order_before_its_deadline() {
+    MachineTestKit kit = shopWithOrder(FakePaymentGateway.FAILING_CARD);
+    assertEquals(Set.of("order-1"), gateway.chargedOrders());
+
+    kit.advance(TIME_LIMIT.dividedBy(2));
+
+    assertCompensated(kit);
+  }
+
+  @Test
+  void money_stock_and_cards_agree_with_the_paid_orders_despite_faults() {
+    simulate(FakePaymentGateway::new);
+  }
+
+  @Test
+  void the_simulation_detects_a_gateway_that_accepts_a_charge_after_its_cancellation() {
+    AssertionError error =
+        assertThrows(AssertionError.class, () -> simulate(ForgetfulGateway::new));
+
+    assertTrue(error.getMessage().contains("are charged' is false"), error::getMessage);
+  }
+
+  /** Breaks the gateway's contract: it refunds a charge, but does not remember the cancellation. */
+  private static final class ForgetfulGateway extends FakePaymentGateway {
+    @Override
+    public CompletionStage<Done> cancelCharge(CancelCharge request) {
+      resultsByOrder.remove(request.orderId());
+      return CompletableFuture.completedFuture(Done.done());
+    }
+  }
+
+  private MachineTestKit shopWithOrder(String card) {
+    MachineTestKit kit = MachineTestKit.of(Order.TYPE, Stock.TYPE, Wallet.TYPE);
+    openShop(kit, gateway);
+    kit.ask(Order.TYPE, "order-1", place(30, card));
+    kit.settle();
+    return kit;
+  }
+
+  private void assertCompensated(MachineTestKit kit) {
+    assertEquals(Status.CANCELLED, kit.ask(Order.TYPE, "order-1", new Order.GetStatus()));
+    assertEquals(new Wallet(INITIAL_CENTS), kit.state(Wallet.TYPE, "ada"));
+    assertEquals(new Stock(INITIAL_STOCK), kit.state(Stock.TYPE, "tea"));
+    assertEquals(Set.of(), gateway.chargedOrders());
     assertEquals(List.of(), kit.list(Order.TYPE, "open"));
   }
 
-  @Test
-  void money_stock_and_cards_agree_with_the_paid_orders() {
-    simulate(Order.TYPE, Payments::calls);
-  }
-
-  @Test
-  void a_forgotten_refund_is_found() {
-    var forgetful =
-        Order.STEPS.onCommand(
-            Order.Expire.class,
-            (order, it, e) ->
-                order
-                    .release(e)
-                    .replaceCall("card", new Payments.Annul(e.machineId()))
-                    .thenReply(after -> Done.done()));
-
-    var found = assertThrows(AssertionError.class, () -> simulate(forgetful, Payments::calls));
-
-    assertTrue(found.getMessage().contains("'no money is lost' is false"), found::getMessage);
-  }
-
-  @Test
-  void an_annulment_that_allows_a_late_charge_is_found() {
-    Function<Payments, ExternalCalls> careless =
-        payments ->
-            ExternalCalls.on(Payments.Charge.class, payments::charge)
-                .on(
-                    Payments.Annul.class,
-                    it -> {
-                      payments.charged.remove(it.order());
-                      return CompletableFuture.completedFuture(Done.done());
-                    });
-
-    var found = assertThrows(AssertionError.class, () -> simulate(Order.TYPE, careless));
-
-    assertTrue(found.getMessage().contains("are charged' is false"), found::getMessage);
-  }
-
-  private static void simulate(
-      MachineType<?, Order> orders, Function<Payments, ExternalCalls> stubs) {
-    MachineTestKit.of(orders, Stock.TYPE, Wallet.TYPE)
-        .withRule("no money is lost", kit -> sum(kit.states(Wallet.TYPE).values()) == 100)
-        .withRule("each order ends", kit -> kit.list(orders, "open").isEmpty())
+  private static void simulate(Supplier<FakePaymentGateway> gateways) {
+    MachineTestKit.of(Order.TYPE, Stock.TYPE, Wallet.TYPE)
+        .withRule("no money is lost", kit -> totalCents(kit) == INITIAL_CENTS)
+        .withRule(
+            "no tea is lost",
+            kit ->
+                kit.state(Stock.TYPE, "tea").available() + paidOrders(kit).size() == INITIAL_STOCK)
+        .withRule("each order ends", kit -> kit.list(Order.TYPE, "open").isEmpty())
         .simulate(
             (kit, random) -> {
-              Payments payments = new Payments();
-              kit.withExternalCalls(stubs.apply(payments));
-              kit.ask(Stock.TYPE, "tea", new Stock.Supply(5));
-              kit.ask(Wallet.TYPE, "ada", new Wallet.Credit(100));
+              FakePaymentGateway gateway = gateways.get();
+              openShop(kit, gateway);
+              List<String> cards = FakePaymentGateway.CARDS;
               for (int i = 0; i < 8; i++) {
-                String card = List.of("good", "bad", "mute").get(random.nextInt(3));
-                kit.tell(orders, "order-" + i, place(random.nextInt(50), card));
+                String card = cards.get(random.nextInt(cards.size()));
+                kit.tell(Order.TYPE, "order-" + i, place(random.nextInt(50), card));
               }
-              addRulesForPaidOrders(kit, orders, payments);
+              kit.withRule(
+                  "exactly the paid orders are charged",
+                  settled -> paidOrders(settled).equals(gateway.chargedOrders()));
             });
   }
 
-  private static void addRulesForPaidOrders(
-      MachineTestKit kit, MachineType<?, Order> orders, Payments payments) {
-    Supplier<Set<String>> paid = () -> keys(kit.states(orders), it -> it.status() == Status.PAID);
-    kit.withRule("no tea is lost", it -> it.state(Stock.TYPE, "tea") + paid.get().size() == 5);
-    kit.withRule(
-        "just the paid orders are charged",
-        it -> paid.get().equals(keys(payments.charged, isCharged -> isCharged)));
+  private static void openShop(MachineTestKit kit, PaymentGateway gateway) {
+    kit.withExternalCalls(Order.calls(gateway));
+    kit.ask(Stock.TYPE, "tea", new Stock.Restock(INITIAL_STOCK));
+    kit.ask(Wallet.TYPE, "ada", new Wallet.Credit(INITIAL_CENTS));
   }
 
-  private static <V> Set<String> keys(Map<String, V> all, Predicate<V> counts) {
-    return all.keySet().stream().filter(it -> counts.test(all.get(it))).collect(Collectors.toSet());
+  private static Order.Place place(int priceCents, String card) {
+    return new Order.Place(new Order.Cart("tea", 1, "ada", "shop", priceCents, card), TIME_LIMIT);
   }
 
-  private static long sum(Collection<Long> cents) {
-    return cents.stream().mapToLong(it -> it).sum();
+  private static Set<String> paidOrders(MachineTestKit kit) {
+    return kit.states(Order.TYPE).entrySet().stream()
+        .filter(entry -> entry.getValue().status() == Status.PAID)
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toSet());
+  }
+
+  private static long totalCents(MachineTestKit kit) {
+    return kit.states(Wallet.TYPE).values().stream().mapToLong(Wallet::balanceCents).sum();
   }
 }

@@ -10,7 +10,10 @@ import java.time.Duration;
 import org.pcollections.PVector;
 import org.pcollections.TreePVector;
 
-/** A machine that books a line for each step of a transfer. It would book a repeated step twice. */
+/**
+ * A state machine that adds a line to its statement for each step of a transfer. It is deliberately
+ * not idempotent, so a command, message or timer that runs twice shows up as a duplicate line.
+ */
 record Account(long balance, PVector<String> lines) {
   record Transfer(long id, String to, long amount) implements Command<Account, Done> {}
 
@@ -26,32 +29,40 @@ record Account(long balance, PVector<String> lines) {
       MachineType.<Booked, Account>of("account", new Account(0, TreePVector.empty()))
           .onCommand(
               Transfer.class,
-              (account, it, e) ->
-                  book(e, "sent", it.id, -it.amount)
-                      .send(Account.TYPE, it.to, new Credit(it.id, it.amount))
+              (account, command, effects) ->
+                  book(effects, "sent", command.id, -command.amount)
+                      .send(Account.TYPE, command.to, new Credit(command.id, command.amount))
                       .startTimer(
-                          "settle-" + it.id, new Remind("settled", it.id), Duration.ofSeconds(2))
+                          "settle-" + command.id,
+                          new Remind("settled", command.id),
+                          Duration.ofSeconds(2))
                       .startTimerAt(
-                          "idle", new Remind("idle", it.id), e.now().plus(Duration.ofDays(1)))
+                          "idle",
+                          new Remind("idle", command.id),
+                          effects.now().plus(Duration.ofDays(1)))
                       .thenReply(after -> Done.done()))
           .onCommand(
               Credit.class,
-              (account, it, e) ->
-                  book(e, "received", it.id, it.amount).thenReply(after -> Done.done()))
-          .onResult(Credit.class, (account, it, done, e) -> book(e, "confirmed", it.id, 0))
+              (account, command, effects) ->
+                  book(effects, "received", command.id, command.amount)
+                      .thenReply(after -> Done.done()))
+          .onResult(
+              Credit.class,
+              (account, command, done, effects) -> book(effects, "confirmed", command.id, 0))
           .onCommand(
               Remind.class,
-              (account, it, e) -> book(e, it.what, it.id, 0).thenReply(after -> Done.done()))
+              (account, command, effects) ->
+                  book(effects, command.what, command.id, 0).thenReply(after -> Done.done()))
           .onQuery(
               Statement.class,
-              (account, it) -> account.balance + "\n" + String.join("\n", account.lines))
+              (account, query) -> account.balance + "\n" + String.join("\n", account.lines))
           .onEvent(
               Booked.class,
-              (account, it) ->
-                  new Account(account.balance + it.amount, account.lines.plus(it.line)));
+              (account, event) ->
+                  new Account(account.balance + event.amount, account.lines.plus(event.line)));
 
   private static Effect.Builder<Booked, Account> book(
-      Effects<Booked, Account> e, String what, long id, long amount) {
-    return e.persist(new Booked(Lines.of(what, id), amount));
+      Effects<Booked, Account> effects, String what, long id, long amount) {
+    return effects.persist(new Booked(Lines.of(what, id), amount));
   }
 }

@@ -38,8 +38,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One node. It answers 200 for done, 409 for a request that has changed nothing, and 503 if it does
- * not know.
+ * The main class of a bank's node. Its HTTP API responds with 200 if a request succeeded, 409 if
+ * the request was refused and changed nothing, and 503 if the outcome is unknown.
  */
 public final class Bank {
   static final int CUSTOMERS = 6;
@@ -58,23 +58,29 @@ public final class Bank {
     locks = Locks.get(system);
     calls = EntityCalls.create(system);
     sharding = ClusterSharding.get(system);
-    sharding.init(Entity.of(Customer.TYPE, it -> new Customer(it.getEntityId())));
+    sharding.init(Entity.of(Customer.TYPE, entity -> new Customer(entity.getEntityId())));
 
     TidemarkClient client = Tidemark.get(system).client();
     for (String topic : List.of(PROJECTED, PUBLISHED)) {
       client.ensureTopic(NewTopic.of(topic, 1)).toCompletableFuture().join();
     }
-    var texts = ProducerSettings.create(client, Serializer.string(), Serializer.string());
-    Producer<String, String> producer = Producer.create(texts);
+    var producerSettings =
+        ProducerSettings.create(client, Serializer.string(), Serializer.string());
+    Producer<String, String> producer = Producer.create(producerSettings);
     JournalProjection.<Customer.Noted>start(
-        system, PROJECTED, "Customer", it -> producer.send(line(PROJECTED, it)));
+        system, PROJECTED, "Customer", envelope -> producer.send(line(PROJECTED, envelope)));
     Outbox.<Customer.Noted, String, String>start(
-        system, PUBLISHED, "Customer", texts, it -> List.of(line(PUBLISHED, it)));
+        system,
+        PUBLISHED,
+        "Customer",
+        producerSettings,
+        envelope -> List.of(line(PUBLISHED, envelope)));
   }
 
   private static ProducerRecord<String, String> line(
-      String topic, EventEnvelope<Customer.Noted> it) {
-    return new ProducerRecord<>(topic, it.persistenceId(), Lines.of(topic, it.event().id()));
+      String topic, EventEnvelope<Customer.Noted> envelope) {
+    return new ProducerRecord<>(
+        topic, envelope.persistenceId(), Lines.of(topic, envelope.event().id()));
   }
 
   public static void main(String[] args) throws IOException {
@@ -108,7 +114,9 @@ public final class Bank {
           accounts.refFor(name).ask(new Account.Transfer(id, "c" + id / CUSTOMERS % CUSTOMERS, id));
       case "NOTE" ->
           calls.<String>ask(
-              name, TIMEOUT, left -> customer.ask(to -> new Customer.Note(id, to), left));
+              name,
+              TIMEOUT,
+              remaining -> customer.ask(replyTo -> new Customer.Note(id, replyTo), remaining));
       case "LOCK" -> nextToken();
       case "statement" -> accounts.refFor(name).ask(new Account.Statement());
       case "notes" -> customer.ask(Customer.Read::new, TIMEOUT);
@@ -128,7 +136,7 @@ public final class Bank {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     boolean isRefused =
         cause instanceof CallRefusedException
-            || cause instanceof MachineException it && !it.isOutcomeUnknown();
+            || cause instanceof MachineException error && !error.isOutcomeUnknown();
     try (request) {
       byte[] body = String.valueOf(cause == null ? reply : cause).getBytes(UTF_8);
       request.sendResponseHeaders(cause == null ? 200 : isRefused ? 409 : 503, body.length);

@@ -8,12 +8,15 @@ import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.RetentionCriteria;
 
-/** An entity that keeps notes. It would keep a repeated note twice. */
+/**
+ * An event-sourced entity that stores notes. It is deliberately not idempotent, so an event that is
+ * stored twice shows up as a duplicate line.
+ */
 final class Customer
     extends EventSourcedBehavior<Customer.Request, Customer.Noted, Customer.Notes> {
   static final EntityTypeKey<Request> TYPE = EntityTypeKey.create(Request.class, "Customer");
 
-  /** application.conf binds it to Akka's serializer for JSON. */
+  /** Marks the classes that {@code application.conf} binds to the JSON serializer. */
   interface Json {}
 
   sealed interface Request extends Json {}
@@ -41,14 +44,15 @@ final class Customer
         .forAnyState()
         .onCommand(
             Note.class,
-            it -> Effect().persist(new Noted(it.id)).thenReply(it.replyTo, after -> "Done"))
-        .onCommand(Read.class, (notes, it) -> Effect().reply(it.replyTo, notes.lines))
+            command ->
+                Effect().persist(new Noted(command.id)).thenReply(command.replyTo, after -> "Done"))
+        .onCommand(Read.class, (notes, command) -> Effect().reply(command.replyTo, notes.lines))
         .build();
   }
 
   @Override
   public EventHandler<Notes, Noted> eventHandler() {
-    return (notes, it) -> new Notes(notes.lines + "noted " + it.id + "\n");
+    return (notes, event) -> new Notes(notes.lines + "noted " + event.id + "\n");
   }
 
   @Override

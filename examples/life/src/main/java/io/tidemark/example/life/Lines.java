@@ -1,6 +1,9 @@
 package io.tidemark.example.life;
 
-/** All handlers write their lines with this class. */
+/**
+ * Formats the lines that the accounts, the projection and the outbox write. The third release
+ * replaces this class with a faulty version, to make their handlers fail.
+ */
 final class Lines {
   private Lines() {}
 

@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Compares the running bank with the ledger, and its status with the facts. The load continues
- * meanwhile.
+ * Checks, while the load continues, that the bank's data agrees with the client's {@link Ledger},
+ * and that the cluster's status reports faults and recovery truthfully.
  */
 final class Audit {
   private final TidemarkProcesses site;
@@ -33,8 +33,8 @@ final class Audit {
     operator.supervise(this::downed);
   }
 
-  /** This node's process may end, until the status is healthy again. */
-  void excuse(int node) {
+  /** Allows this node to be downed until the cluster is healthy again. */
+  void allowDowning(int node) {
     victim = node;
   }
 
@@ -45,13 +45,13 @@ final class Audit {
     }
   }
 
-  /** The status must name the fault, and is not healthy while that lasts. Writes must continue. */
+  /** Checks that the status reports these problems, and that writes still succeed meanwhile. */
   void duringFault(int witness, String... problems) throws InterruptedException {
     for (String problem : problems) {
       Life.log(
           "  "
               + operator
-                  .awaitStatus(witness, it -> it.problems().containsKey(problem))
+                  .awaitStatus(witness, status -> status.problems().containsKey(problem))
                   .problems()
                   .get(problem));
     }
@@ -62,12 +62,15 @@ final class Audit {
                 operator.status(witness).healthy(), "healthy despite " + List.of(problems)));
   }
 
-  /** The status must become healthy, and that must be true at once. */
+  /**
+   * Waits for a healthy status, and then checks that the replicas and the data really are intact.
+   */
   void afterStep(int witness) throws InterruptedException {
     if (site.ids().size() == 1) {
       assertFalse(
           operator
-              .awaitStatus(witness, it -> it.problems().keySet().equals(Set.of("SINGLE_NODE")))
+              .awaitStatus(
+                  witness, status -> status.problems().keySet().equals(Set.of("SINGLE_NODE")))
               .healthy());
     } else {
       Life.log("  " + operator.awaitStatus(witness, ClusterStatus::healthy).summary());
@@ -85,26 +88,26 @@ final class Audit {
     TidemarkAdmin admin = site.client().admin();
     var voters = admin.describeQuorum().toCompletableFuture().join().voters();
     assertTrue(
-        voters.stream().filter(it -> site.ids().contains(it.brokerId())).count() >= 3,
+        voters.stream().filter(voter -> site.ids().contains(voter.brokerId())).count() >= 3,
         "healthy with " + voters);
     for (String topic : admin.listTopics().toCompletableFuture().join().keySet()) {
-      for (var it : admin.describeTopic(topic).toCompletableFuture().join().partitions()) {
+      for (var partition : admin.describeTopic(topic).toCompletableFuture().join().partitions()) {
         assertTrue(
-            it.replicas().size() >= 3 && site.ids().containsAll(it.replicas()),
-            "healthy with " + topic + " " + it);
+            partition.replicas().size() >= 3 && site.ids().containsAll(partition.replicas()),
+            "healthy with " + topic + " " + partition);
       }
     }
   }
 
   /**
-   * A lost or doubled line fails at once. Only messages, timers, the projection and the outbox get
-   * time.
+   * Fails immediately if a line is lost or duplicated. Waits for the lines that messages, timers,
+   * the projection and the outbox write asynchronously.
    */
   void checkBooks() throws InterruptedException {
     Set<String> awaited = ledger.completed(checkedBooks());
-    Patience patience = new Patience();
+    PollingDeadline deadline = new PollingDeadline();
     do {
-      patience.waitFor(awaited.size() + " lines, such as " + awaited.stream().limit(20).toList());
+      deadline.waitFor(awaited.size() + " lines, such as " + awaited.stream().limit(20).toList());
       checkedBooks().forEach(awaited::remove);
     } while (!awaited.isEmpty());
   }
@@ -123,9 +126,9 @@ final class Audit {
 
   private void awaitWrites(int count, Runnable check) throws InterruptedException {
     long since = ledger.now();
-    Patience patience = new Patience();
-    for (List<Kind> slow; !(slow = ledger.kindsWithFewer(count, since)).isEmpty(); ) {
-      patience.waitFor("acknowledgements of " + slow);
+    PollingDeadline deadline = new PollingDeadline();
+    for (List<WriteKind> slow; !(slow = ledger.kindsWithFewer(count, since)).isEmpty(); ) {
+      deadline.waitFor("acknowledgements of " + slow);
       check.run();
     }
   }

@@ -15,7 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Calls the bank from outside, each time at a random node. It never repeats a write. */
+/**
+ * Sends HTTP requests to random nodes. It never retries a write, so any duplicate in the bank's
+ * data is the bank's fault.
+ */
 final class Client {
   static final String PORT = "bank.port";
 
@@ -59,12 +62,12 @@ final class Client {
   }
 
   private static long sum(List<String> lines, String word) {
-    return lines.stream().filter(it -> it.startsWith(word)).mapToLong(Ledger::idOf).sum();
+    return lines.stream().filter(line -> line.startsWith(word)).mapToLong(Ledger::idOf).sum();
   }
 
-  /** Akka may lose a message to an entity that moves. */
+  /** Retries the read, because Akka can lose a message to an entity that is moving. */
   private List<String> read(String request, int customer) throws InterruptedException {
-    Patience patience = new Patience();
+    PollingDeadline deadline = new PollingDeadline();
     while (true) {
       String failure;
       try {
@@ -77,7 +80,7 @@ final class Client {
         failure = e.toString();
       }
       Life.log("  reading the %s of customer %s failed: %s".formatted(request, customer, failure));
-      patience.waitFor("an answer");
+      deadline.waitFor("an answer");
     }
   }
 }

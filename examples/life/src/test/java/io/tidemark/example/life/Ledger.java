@@ -16,19 +16,22 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The client's own record of its writes, and the rules for the bank's books. Its time is a counter,
- * so no rule depends on a clock. A write's ID is the time at which it began. Thread-safe.
+ * Records the outcome of each write on the client's side, in order to detect lost and duplicated
+ * writes in the bank's <em>books</em>: the lines stored in all accounts, customers and topics.
+ *
+ * <p>Time is a logical counter, so no check depends on a clock. A write's ID is the time at which
+ * it began. This class is thread-safe.
  */
 final class Ledger {
   private record Grant(long began, long ended, long token) {}
 
   /** The writes that may be in the books: all that were neither refused nor lost with the site. */
-  private final Map<Long, Kind> possible = new HashMap<>();
+  private final Map<Long, WriteKind> possible = new HashMap<>();
 
   /** The lines that must be in the books, and when each was acknowledged or first seen. */
   private final Map<String, Long> known = new HashMap<>();
 
-  private final TreeMap<Long, Kind> acknowledged = new TreeMap<>();
+  private final TreeMap<Long, WriteKind> acknowledged = new TreeMap<>();
   private final List<Grant> grants = new ArrayList<>();
   private long time;
   private int begun;
@@ -40,7 +43,7 @@ final class Ledger {
     return time;
   }
 
-  synchronized long begin(Kind kind) {
+  synchronized long begin(WriteKind kind) {
     long id = now();
     possible.put(id, kind);
     begun++;
@@ -48,9 +51,9 @@ final class Ledger {
   }
 
   synchronized void acknowledge(long id, String reply) {
-    Kind kind = possible.get(id);
+    WriteKind kind = possible.get(id);
     acknowledged.put(id, kind);
-    if (kind == Kind.LOCK) {
+    if (kind == WriteKind.LOCK) {
       grants.add(new Grant(id, now(), Long.parseLong(reply)));
     } else {
       known.putIfAbsent(kind.lines(id).get(0), now());
@@ -62,9 +65,9 @@ final class Ledger {
     refused++;
   }
 
-  /** The kinds of which fewer writes have begun since then, and are acknowledged. */
-  synchronized List<Kind> kindsWithFewer(int count, long since) {
-    return Stream.of(Kind.values())
+  /** Returns the kinds with fewer than {@code count} acknowledged writes since the given time. */
+  synchronized List<WriteKind> kindsWithFewer(int count, long since) {
+    return Stream.of(WriteKind.values())
         .filter(it -> Collections.frequency(acknowledged.tailMap(since).values(), it) < count)
         .toList();
   }

@@ -15,7 +15,7 @@ class LedgerTest {
 
   @Test
   void an_acknowledged_write_must_be_there_once() {
-    String line = "sent " + acknowledged(Kind.TRANSFER, "Done");
+    String line = "sent " + acknowledged(WriteKind.TRANSFER, "Done");
     assertFails("Lost", () -> check());
     assertFails("Doubled", () -> check(line, line));
     check(line);
@@ -23,7 +23,7 @@ class LedgerTest {
 
   @Test
   void a_write_with_an_unknown_outcome_may_be_missing_until_it_was_seen() {
-    String line = "noted " + ledger.begin(Kind.NOTE);
+    String line = "noted " + ledger.begin(WriteKind.NOTE);
     check();
     check(line);
     assertFails("Lost", () -> check());
@@ -31,7 +31,7 @@ class LedgerTest {
 
   @Test
   void a_refused_write_and_an_early_timer_must_not_be_there() {
-    long id = ledger.begin(Kind.TRANSFER);
+    long id = ledger.begin(WriteKind.TRANSFER);
     assertFails("Refused", () -> check("idle " + id));
     ledger.refuse(id);
     assertFails("Refused", () -> check("sent " + id));
@@ -39,7 +39,7 @@ class LedgerTest {
 
   @Test
   void any_line_of_a_write_demands_all_others() {
-    long id = ledger.begin(Kind.NOTE);
+    long id = ledger.begin(WriteKind.NOTE);
     assertEquals(
         Set.of("noted " + id, "projected " + id, "published " + id),
         ledger.completed(List.of("published " + id)));
@@ -47,18 +47,18 @@ class LedgerTest {
 
   @Test
   void fencing_tokens_must_grow_also_across_a_restore() {
-    acknowledged(Kind.LOCK, "7");
+    acknowledged(WriteKind.LOCK, "7");
     ledger.restore(List.of(), 0, ledger.now());
-    acknowledged(Kind.LOCK, "6");
+    acknowledged(WriteKind.LOCK, "6");
     assertFails("The fencing token", () -> check());
   }
 
   @Test
   void a_restore_may_lose_only_the_writes_after_one_instant_and_for_good() {
-    String first = "sent " + acknowledged(Kind.TRANSFER, "Done");
+    String first = "sent " + acknowledged(WriteKind.TRANSFER, "Done");
     long backup = ledger.now();
-    String second = "noted " + acknowledged(Kind.NOTE, "Done");
-    String third = "sent " + acknowledged(Kind.TRANSFER, "Done");
+    String second = "noted " + acknowledged(WriteKind.NOTE, "Done");
+    String third = "sent " + acknowledged(WriteKind.TRANSFER, "Done");
     assertFails("Lost", () -> ledger.restore(List.of(), backup, ledger.now()));
     assertFails("Lost", () -> ledger.restore(List.of(first, third), backup, ledger.now()));
 
@@ -68,7 +68,7 @@ class LedgerTest {
     check(first, second);
   }
 
-  private long acknowledged(Kind kind, String reply) {
+  private long acknowledged(WriteKind kind, String reply) {
     long id = ledger.begin(kind);
     ledger.acknowledge(id, reply);
     return id;

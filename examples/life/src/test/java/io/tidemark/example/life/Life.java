@@ -14,7 +14,10 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 
-/** Takes the steps of a life under load, with an audit after each. */
+/**
+ * Runs a sequence of operations and faults against a bank under load, with an {@link Audit} after
+ * each step.
+ */
 final class Life implements AutoCloseable {
   private final Ledger ledger = new Ledger();
   private final Random random;
@@ -76,7 +79,7 @@ final class Life implements AutoCloseable {
       }
       case KILL -> fault(site::kill, "NODE_DOWN", site::restart);
       case PAUSE -> fault(site::pause, "NODE_UNREACHABLE", site::resume);
-      case CUT_OFF -> fault(site::isolate, "NODE_UNREACHABLE", node -> site.heal());
+      case NETWORK_PARTITION -> fault(site::isolate, "NODE_UNREACHABLE", node -> site.heal());
       case REPLACE_A_DISK -> fault(site::loseDisk, "NODE_DOWN", site::restart);
       case WRONG_CLOCK -> {
         site.shiftClock(anyNode(), Duration.ofDays(random.nextBoolean() ? 400 : -400));
@@ -167,7 +170,7 @@ final class Life implements AutoCloseable {
   private int victim() {
     int node = anyNode();
     log("  it hits node " + node);
-    audit.excuse(node);
+    audit.allowDowning(node);
     return node;
   }
 

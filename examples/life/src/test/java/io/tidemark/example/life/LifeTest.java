@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Takes a few steps from a fresh seed. The script {@code run} takes all. */
+/** Runs a few randomly chosen steps. The script {@code run} runs all steps. */
 class LifeTest {
   @Test
   void the_ledger_agrees_after_each_step(@TempDir Path directory) {

@@ -28,7 +28,7 @@ final class Load implements AutoCloseable {
 
   private Void run() throws InterruptedException {
     while (true) {
-      for (Kind kind : Kind.values()) {
+      for (WriteKind kind : WriteKind.values()) {
         threads.submit(() -> write(kind));
         Thread.sleep(1000 / (WRITES_A_SECOND * factor));
       }
@@ -36,7 +36,7 @@ final class Load implements AutoCloseable {
   }
 
   /** After an exception, the outcome stays unknown. */
-  private Void write(Kind kind) throws IOException, InterruptedException {
+  private Void write(WriteKind kind) throws IOException, InterruptedException {
     long id = ledger.begin(kind);
     HttpResponse<String> response = client.call(kind.name(), id);
     if (response.statusCode() == 200) {

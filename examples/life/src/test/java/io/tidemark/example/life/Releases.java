@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 
-/** Builds the bank's releases. */
+/** Compiles the bank's later releases, which the test deploys and rolls back. */
 final class Releases {
   private static final String CLASS_PATH = System.getProperty("java.class.path");
 

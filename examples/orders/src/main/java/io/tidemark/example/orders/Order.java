@@ -1,4 +1,4 @@
 package io.tidemark.example.orders;
 
-/** What is written to the topic of orders, as JSON. */
+/** An order, which is written to the orders topic as JSON with the customer as its key. */
 public record Order(String customer, long cents) {}

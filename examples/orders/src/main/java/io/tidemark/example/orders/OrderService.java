@@ -30,26 +30,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes orders on every node. The nodes are members of one consumer group: each writes the receipts
- * of the partitions that the group gives it.
+ * Accepts orders and writes a receipt for each order. The nodes form one consumer group, so each
+ * node writes the receipts for the partitions that are assigned to it.
  *
- * <p>A receipt may be written twice, when a node dies between writing and committing. Both are
- * equal then, since the total in it is a function of the orders before it and of nothing else.
+ * <p>Processing is at least once: if a node crashes after writing a receipt but before committing
+ * the order's offset, the receipt is written again. Both receipts are equal, because a total
+ * depends only on the orders in the log.
  */
 public final class OrderService {
   public static final String ORDERS = "orders";
   public static final String RECEIPTS = "receipts";
 
   private static final String GROUP = "receipts";
-  private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final Duration RESTART_DELAY = Duration.ofSeconds(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(OrderService.class);
 
   private final ActorSystem<?> system;
   private final Producer<String, Order> orders;
-  private final ConsumerSettings<String, Order> reading;
-  private final ProducerSettings<String, Receipt> writing;
-  private final CommitterSettings committing;
+  private final ConsumerSettings<String, Order> consumerSettings;
+  private final ProducerSettings<String, Receipt> receiptSettings;
+  private final CommitterSettings committerSettings;
 
   private volatile DrainingControl<Done> receipts;
 
@@ -58,43 +59,45 @@ public final class OrderService {
     this.orders =
         Producer.create(
             ProducerSettings.create(tidemark, Serializer.string(), Serializer.json(Order.class)));
-    this.reading =
+    this.consumerSettings =
         ConsumerSettings.create(tidemark, Deserializer.string(), Deserializer.json(Order.class));
-    this.writing =
+    this.receiptSettings =
         ProducerSettings.create(tidemark, Serializer.string(), Serializer.json(Receipt.class));
-    this.committing = CommitterSettings.create(tidemark);
+    this.committerSettings = CommitterSettings.create(tidemark);
     writeReceipts();
   }
 
-  /** Once a node, when both topics are there. */
+  /** Starts the service. Call this once on every node, after both topics have been created. */
   public static OrderService start(ActorSystem<?> system) {
     return new OrderService(system, Tidemark.get(system).client());
   }
 
-  /** Completes when the order cannot be lost any more. A customer's orders keep their order. */
+  /** Completes when the order is acknowledged. A customer's orders all go to one partition. */
   public CompletionStage<RecordMetadata> place(Order order) {
     return orders.send(new ProducerRecord<>(ORDERS, order.customer(), order));
   }
 
   /**
-   * Commits an order when its receipt is acknowledged; goes on behind the last commit if it fails.
+   * Commits each order's offset after its receipt is acknowledged. If the stream fails, it restarts
+   * from the last committed offset.
    */
   private void writeReceipts() {
-    // Of the partitions that this node has, or had; one record at a time uses it.
+    // Totals by partition. They need no locking, because mapAsync(1) handles one order at a time.
     Map<Integer, Totals> totals = new ConcurrentHashMap<>();
     receipts =
-        Consumer.committableSource(reading.withGroupId(GROUP), Subscriptions.topics(ORDERS))
+        Consumer.committableSource(
+                consumerSettings.withGroupId(GROUP), Subscriptions.topics(ORDERS))
             .mapAsync(1, message -> receipt(totals, message))
-            .via(Producer.flow(writing))
+            .via(Producer.flow(receiptSettings))
             .map(ProducerMessage.Result::passThrough)
-            .toMat(Committer.sink(committing), Consumer::createDrainingControl)
+            .toMat(Committer.sink(committerSettings), Consumer::createDrainingControl)
             .run(system);
-    receipts.streamCompletion().exceptionally(this::writeReceiptsAgain);
+    receipts.streamCompletion().exceptionally(this::scheduleRestart);
   }
 
-  private Done writeReceiptsAgain(Throwable failure) {
-    LOG.warn("no receipts for {}: {}", PAUSE, failure.toString());
-    system.scheduler().scheduleOnce(PAUSE, this::writeReceipts, system.executionContext());
+  private Done scheduleRestart(Throwable failure) {
+    LOG.warn("Writing receipts failed, and restarts in {}.", RESTART_DELAY, failure);
+    system.scheduler().scheduleOnce(RESTART_DELAY, this::writeReceipts, system.executionContext());
     return Done.getInstance();
   }
 
@@ -109,7 +112,10 @@ public final class OrderService {
                     message.committableOffset()));
   }
 
-  /** From the log, when the partition has come from another node, or has come back. */
+  /**
+   * Returns the totals before this order. If another node has processed the preceding orders, the
+   * totals are rebuilt from the log.
+   */
   private CompletionStage<Totals> totalsBefore(
       Map<Integer, Totals> totals, ConsumerRecord<String, Order> order) {
     Totals known = totals.get(order.partition());
@@ -117,24 +123,24 @@ public final class OrderService {
       return CompletableFuture.completedFuture(known);
     }
     return Consumer.plainSource(
-            reading,
+            consumerSettings,
             Subscriptions.assignmentFromEarliest(new TopicPartition(ORDERS, order.partition())))
         .takeWhile(earlier -> earlier.offset() < order.offset())
         .runFold(
             new Totals(),
-            (read, earlier) -> {
-              read.add(earlier);
-              return read;
+            (rebuilt, earlier) -> {
+              rebuilt.add(earlier);
+              return rebuilt;
             },
             system)
         .thenApply(
-            read -> {
-              totals.put(order.partition(), read);
-              return read;
+            rebuilt -> {
+              totals.put(order.partition(), rebuilt);
+              return rebuilt;
             });
   }
 
-  /** Leaves the group when the receipts of what was read are committed. */
+  /** Finishes the orders that were already read, commits their offsets, and leaves the group. */
   public CompletionStage<Done> stop() {
     return receipts.drainAndShutdown().thenCompose(done -> orders.close());
   }

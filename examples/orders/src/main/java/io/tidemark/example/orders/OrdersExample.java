@@ -18,11 +18,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/** The service on three nodes, one of which is killed; its partitions go to the others. */
+/** Runs the service on three nodes and kills one node, whose partitions move to the others. */
 public final class OrdersExample {
   static final int PARTITIONS = 6;
 
-  /** A node that died is missed sooner than by default, so that nobody waits long for the end. */
+  /** Shortens the session timeout, so that the group notices the killed node quickly. */
   static final String SETTINGS =
       "tidemark.consumer { session-timeout = 2 s, heartbeat-interval = 200 ms }";
 
@@ -38,18 +38,18 @@ public final class OrdersExample {
       }
 
       place(services, List.of(1, 2, 3), 0, 150);
-      System.out.println("three nodes have taken 150 orders");
-      show(await(receipts(nodes.client(), nodes.system(), 150)));
+      System.out.println("Three nodes have accepted 150 orders.");
+      printTotals(await(receipts(nodes.client(), nodes.system(), 150)));
 
       nodes.kill(3);
-      System.out.println("node 3 is killed");
+      System.out.println("Killed node 3.");
       place(services, List.of(1, 2), 150, 300);
-      System.out.println("the other two have taken 150 more");
-      show(await(receipts(nodes.client(), nodes.system(), 300)));
+      System.out.println("The other two nodes have accepted 150 more.");
+      printTotals(await(receipts(nodes.client(), nodes.system(), 300)));
     }
   }
 
-  /** Orders of one euro each, by the nodes in turn; returns when all are acknowledged. */
+  /** Places orders of 100 cents through the nodes in turn, and waits for the acknowledgements. */
   static void place(Map<Integer, OrderService> services, List<Integer> nodes, int from, int to)
       throws Exception {
     List<? extends CompletionStage<?>> placed =
@@ -60,15 +60,14 @@ public final class OrdersExample {
                         .get(nodes.get(i % nodes.size()))
                         .place(new Order("customer-" + i % 10, 100)))
             .toList();
-    for (CompletionStage<?> each : placed) {
-      await(each);
+    for (CompletionStage<?> acknowledgement : placed) {
+      await(acknowledgement);
     }
   }
 
   /**
-   * Completes when so many orders have their receipts, by order.
-   *
-   * @throws IllegalStateException through the stage when two receipts of an order differ
+   * Reads the receipts of the given number of orders, keyed by each order's partition and offset.
+   * The stage fails if two receipts for the same order differ.
    */
   static CompletionStage<Map<String, Receipt>> receipts(
       TidemarkClient tidemark, ActorSystem<?> system, int orders) {
@@ -91,20 +90,24 @@ public final class OrdersExample {
   private static boolean isNew(Map<String, Receipt> found, Receipt receipt) {
     Receipt other = found.put(receipt.partition() + "@" + receipt.offset(), receipt);
     if (other != null && !other.equals(receipt)) {
-      throw new IllegalStateException("two receipts of one order: " + other + ", " + receipt);
+      throw new IllegalStateException(
+          "One order has two different receipts: " + other + ", " + receipt);
     }
     return other == null;
   }
 
-  /** Cents by customer. */
+  /** Returns each customer's latest total in cents. */
   static Map<String, Long> totals(Map<String, Receipt> receipts) {
     Map<String, Long> totals = new TreeMap<>();
-    receipts.values().forEach(it -> totals.merge(it.customer(), it.totalCents(), Math::max));
+    receipts
+        .values()
+        .forEach(receipt -> totals.merge(receipt.customer(), receipt.totalCents(), Math::max));
     return totals;
   }
 
-  private static void show(Map<String, Receipt> receipts) {
-    System.out.println(receipts.size() + " have receipts; totals in cents: " + totals(receipts));
+  private static void printTotals(Map<String, Receipt> receipts) {
+    System.out.println(
+        receipts.size() + " orders have receipts. Totals in cents: " + totals(receipts));
   }
 
   static <T> T await(CompletionStage<T> stage) throws Exception {

@@ -1,8 +1,9 @@
 package io.tidemark.example.orders;
 
 /**
- * The answer to an order, and to no other: partition and offset name it.
+ * The receipt for one order. The partition and offset identify the order, so that readers can
+ * recognize a duplicate receipt.
  *
- * @param totalCents of all the customer's orders up to this one
+ * @param totalCents the sum of the customer's orders up to and including this order
  */
 public record Receipt(int partition, long offset, String customer, long totalCents) {}

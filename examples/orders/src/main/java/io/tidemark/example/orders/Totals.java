@@ -4,21 +4,24 @@ import io.tidemark.client.ConsumerRecord;
 import java.util.HashMap;
 import java.util.Map;
 
-/** What the customers of one partition have ordered: a function of its log, up to an offset. */
+/**
+ * The running totals of the customers in one partition. They depend only on the partition's
+ * records, so any node can rebuild them by reading the log.
+ */
 final class Totals {
-  private final Map<String, Long> cents = new HashMap<>();
-  private long last = -1;
+  private final Map<String, Long> centsByCustomer = new HashMap<>();
+  private long lastOffset = -1;
 
-  /** Whether these are the totals just before this offset. */
+  /** Returns whether exactly the orders before this offset have been counted. */
   boolean areBefore(long offset) {
-    return last == offset - 1;
+    return lastOffset == offset - 1;
   }
 
   /** Counts the next order. */
   Receipt add(ConsumerRecord<String, Order> record) {
     Order order = record.value();
-    last = record.offset();
-    long total = cents.merge(order.customer(), order.cents(), Long::sum);
+    lastOffset = record.offset();
+    long total = centsByCustomer.merge(order.customer(), order.cents(), Long::sum);
     return new Receipt(record.partition(), record.offset(), order.customer(), total);
   }
 }

@@ -1,5 +1,5 @@
 /**
- * An example: a service on three nodes that takes orders, and shares out their receipts. Start with
- * {@code OrderService}; {@code OrdersExample} runs it, and kills a node.
+ * An order service whose three nodes share their work as a consumer group. Start with {@code
+ * OrderService}. {@code OrdersExample} runs it and kills a node.
  */
 package io.tidemark.example.orders;

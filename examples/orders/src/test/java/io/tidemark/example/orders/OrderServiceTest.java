@@ -23,7 +23,7 @@ class OrderServiceTest {
     services.put(id, OrderService.start(TIDEMARK.node(id)));
   }
 
-  /** Ten customers in turn, a euro each. */
+  /** Expects orders of 100 cents each, spread evenly over ten customers. */
   private void assertReceipts(int orders) throws Exception {
     Map<String, Receipt> receipts =
         await(OrdersExample.receipts(TIDEMARK.client(), TIDEMARK.system(), orders));
@@ -32,7 +32,10 @@ class OrderServiceTest {
     assertEquals(expected, OrdersExample.totals(receipts));
     assertEquals(
         orders,
-        receipts.values().stream().map(it -> it.customer() + it.totalCents()).distinct().count(),
+        receipts.values().stream()
+            .map(receipt -> receipt.customer() + receipt.totalCents())
+            .distinct()
+            .count(),
         "each of a customer's orders has a total of its own");
   }
 

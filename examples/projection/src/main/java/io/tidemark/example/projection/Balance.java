@@ -1,9 +1,9 @@
 package io.tidemark.example.projection;
 
 /**
- * What a number of transfers have made of an account. One that is counted twice shows in both.
+ * An account's row in the read model.
  *
- * @param transfers how many
+ * @param transfers how many transfers were applied, which reveals a lost or duplicated transfer
  */
 public record Balance(long cents, long transfers) {
   Balance plus(Balance other) {
@@ -12,6 +12,6 @@ public record Balance(long cents, long transfers) {
 
   @Override
   public String toString() {
-    return cents + " of " + transfers;
+    return cents + " cents from " + transfers + " transfers";
   }
 }

@@ -19,8 +19,8 @@ import java.util.function.IntFunction;
 import javax.sql.DataSource;
 
 /**
- * Keeps the balance of each account in a database: a projection for each partition of the topic of
- * transfers, and each of them on one of the nodes.
+ * Keeps each account's balance in a database. Each partition of the transfers topic has its own
+ * projection, which {@link ShardedDaemonProcess} keeps running on one of the nodes.
  */
 public final class Balances {
   public static final String TRANSFERS = "transfers";
@@ -30,7 +30,7 @@ public final class Balances {
   private static final String NAME = "balances";
 
   private final ActorSystem<?> system;
-  private final int node;
+  private final int nodeId;
   private final DataSource database;
   private final IntFunction<TransferHandler> handlers;
   private final ConsumerSettings<String, Transfer> settings;
@@ -38,7 +38,7 @@ public final class Balances {
   private Balances(
       ActorSystem<?> system, DataSource database, IntFunction<TransferHandler> handlers) {
     this.system = system;
-    this.node = system.settings().config().getInt("tidemark.broker.id");
+    this.nodeId = system.settings().config().getInt("tidemark.broker.id");
     this.database = database;
     this.handlers = handlers;
     this.settings =
@@ -48,18 +48,18 @@ public final class Balances {
             Deserializer.json(Transfer.class));
   }
 
-  /** Once for the database, before the first node starts. */
+  /** Creates the tables for balances and offsets. Call this before starting any projection. */
   public static CompletionStage<Done> createTables(ActorSystem<?> system, DataSource database)
       throws SQLException {
     ReadModel.create(database);
     return JdbcProjection.createTablesIfNotExists(() -> new Session(database), system);
   }
 
-  /** Once on every node, when the topic and the tables are there. */
-  public static void start(ActorSystem<?> system, DataSource database) {
-    start(system, database, TransferHandler::new);
-  }
-
+  /**
+   * Starts the projections. Call this on every node, after the topic and the tables exist.
+   *
+   * @param handlers creates a handler from the node's ID whenever a projection starts or restarts
+   */
   static void start(
       ActorSystem<?> system, DataSource database, IntFunction<TransferHandler> handlers) {
     Balances balances = new Balances(system, database, handlers);
@@ -78,7 +78,7 @@ public final class Balances {
         ProjectionId.of(NAME, partition.toString()),
         TidemarkSourceProvider.create(settings, partition),
         () -> new Session(database),
-        () -> handlers.apply(node),
+        () -> handlers.apply(nodeId),
         system);
   }
 }

@@ -17,9 +17,12 @@ import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcConnectionPool;
 
-/** The projections on three nodes, one of which is killed; the others go on with its part. */
+/** Runs the projections on three nodes and kills one node, whose projections move elsewhere. */
 public final class ProjectionExample {
-  /** A node that died is missed sooner than by default, so that nobody waits long for the end. */
+  /**
+   * Selects H2, and shortens failure detection for the demonstration. These timeouts are too short
+   * for production.
+   */
   static final String SETTINGS =
       """
       akka.projection {
@@ -35,11 +38,11 @@ public final class ProjectionExample {
       """;
 
   private static final long TIMEOUT_SECONDS = 60;
-  private static final long PAUSE_MILLIS = 20;
+  private static final long POLL_INTERVAL_MILLIS = 20;
   private static final int ACCOUNTS = 5;
 
-  /** What the read model must say, if each transfer has been counted once. */
-  private final Map<String, Balance> truth = new TreeMap<>();
+  /** The balances that result if each transfer is applied exactly once. */
+  private final Map<String, Balance> expected = new TreeMap<>();
 
   private final DataSource database;
   private final Producer<String, Transfer> producer;
@@ -59,32 +62,32 @@ public final class ProjectionExample {
       ProjectionExample example = new ProjectionExample(database, nodes.client());
       await(Balances.createTables(nodes.system(), database));
       for (int id = 1; id <= 3; id++) {
-        Balances.start(nodes.node(id), database);
+        Balances.start(nodes.node(id), database, TransferHandler::new);
       }
 
       await(example.write(0, 500));
-      example.show();
+      example.printBalances();
 
       int killed = ReadModel.nodes(database).get("account-0");
       CompletionStage<?> more = example.write(500, 1_000);
       nodes.kill(killed);
-      System.out.println("node " + killed + " is killed while 500 more are written");
+      System.out.println("Killed node " + killed + " while writing 500 more transfers.");
       await(more);
-      example.show();
+      example.printBalances();
     }
   }
 
-  /** In memory; on three machines it is a database beside them. */
+  /** Creates an in-memory database. In production, all nodes connect to one database server. */
   static JdbcConnectionPool database(String name) {
     return JdbcConnectionPool.create("jdbc:h2:mem:" + name + ";DB_CLOSE_DELAY=-1", "example", "");
   }
 
-  /** Completes when all are acknowledged. */
+  /** Writes a range of generated transfers, and completes when all are acknowledged. */
   CompletionStage<?> write(int from, int to) {
     List<CompletionStage<RecordMetadata>> written = new ArrayList<>();
     for (int i = from; i < to; i++) {
       Transfer transfer = new Transfer("account-" + i % ACCOUNTS, i % 7 * 100 - 250);
-      truth.merge(transfer.account(), new Balance(transfer.cents(), 1), Balance::plus);
+      expected.merge(transfer.account(), new Balance(transfer.cents(), 1), Balance::plus);
       written.add(
           producer.send(new ProducerRecord<>(Balances.TRANSFERS, transfer.account(), transfer)));
     }
@@ -94,20 +97,20 @@ public final class ProjectionExample {
   }
 
   /**
-   * Waits until as many transfers are counted as were written.
+   * Waits until the read model has counted all transfers, and returns the balances.
    *
-   * @return the balances
-   * @throws IllegalStateException when they are not what was written, each once
+   * @throws IllegalStateException if a transfer is missing or was applied twice
    */
   Map<String, Balance> awaitExpectedBalances() throws SQLException, InterruptedException {
-    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
     Map<String, Balance> found = ReadModel.balances(database);
-    while (transfers(found) < transfers(truth) && System.nanoTime() < until) {
-      Thread.sleep(PAUSE_MILLIS);
+    while (transfers(found) < transfers(expected) && System.nanoTime() < deadline) {
+      Thread.sleep(POLL_INTERVAL_MILLIS);
       found = ReadModel.balances(database);
     }
-    if (!found.equals(truth)) {
-      throw new IllegalStateException("the read model has " + found + ", true is " + truth);
+    if (!found.equals(expected)) {
+      throw new IllegalStateException(
+          "the read model has " + found + ", but should have " + expected);
     }
     return found;
   }
@@ -116,15 +119,15 @@ public final class ProjectionExample {
     return balances.values().stream().mapToLong(Balance::transfers).sum();
   }
 
-  private void show() throws SQLException, InterruptedException {
+  private void printBalances() throws SQLException, InterruptedException {
     Map<String, Balance> balances = awaitExpectedBalances();
     Map<String, Integer> nodes = ReadModel.nodes(database);
-    System.out.printf("each of %s transfers is counted once:%n", transfers(balances));
+    System.out.printf("Each of %s transfers is counted once:%n", transfers(balances));
     balances.forEach(
-        (account, it) ->
+        (account, balance) ->
             System.out.printf(
-                "  %s: %s cents by %s transfers, the last on node %s%n",
-                account, it.cents(), it.transfers(), nodes.get(account)));
+                "  %s: %s cents from %s transfers, the last on node %s%n",
+                account, balance.cents(), balance.transfers(), nodes.get(account)));
   }
 
   static <T> T await(CompletionStage<T> stage) throws Exception {

@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import javax.sql.DataSource;
 
-/** The table of balances, which also has the nodes that counted last. */
+/**
+ * Reads and updates the table of balances. Each row also names the node that updated it last, which
+ * makes a failover visible in the output.
+ */
 final class ReadModel {
   private static final String CREATE =
       "CREATE TABLE IF NOT EXISTS balances"
@@ -22,7 +25,7 @@ final class ReadModel {
           + " transfers = balances.transfers + 1, node = more.node"
           + " WHEN NOT MATCHED THEN INSERT VALUES (more.account, more.cents, 1, more.node)";
 
-  private static final String ALL = "SELECT account, cents, transfers, node FROM balances";
+  private static final String SELECT_ALL = "SELECT account, cents, transfers, node FROM balances";
 
   private ReadModel() {}
 
@@ -33,7 +36,7 @@ final class ReadModel {
     }
   }
 
-  /** Adding twice is wrong: it depends on the projection that this is done once. */
+  /** Applies a transfer. This is not idempotent, so it must run in the projection's transaction. */
   static void add(Connection connection, Transfer transfer, int node) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(ADD)) {
       statement.setString(1, transfer.account());
@@ -44,25 +47,26 @@ final class ReadModel {
   }
 
   static Map<String, Balance> balances(DataSource database) throws SQLException {
-    return rows(database, row -> new Balance(row.getLong(2), row.getLong(3)));
+    return rows(database, row -> new Balance(row.getLong("cents"), row.getLong("transfers")));
   }
 
-  /** By account. */
+  /** Returns, for each account, the ID of the node that applied its latest transfer. */
   static Map<String, Integer> nodes(DataSource database) throws SQLException {
-    return rows(database, row -> row.getInt(4));
+    return rows(database, row -> row.getInt("node"));
   }
 
-  private interface Row<T> {
-    T of(ResultSet row) throws SQLException;
+  private interface RowMapper<T> {
+    T map(ResultSet row) throws SQLException;
   }
 
-  private static <T> Map<String, T> rows(DataSource database, Row<T> read) throws SQLException {
+  private static <T> Map<String, T> rows(DataSource database, RowMapper<T> mapper)
+      throws SQLException {
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement();
-        ResultSet rows = statement.executeQuery(ALL)) {
+        ResultSet rows = statement.executeQuery(SELECT_ALL)) {
       Map<String, T> found = new TreeMap<>();
       while (rows.next()) {
-        found.put(rows.getString(1), read.of(rows));
+        found.put(rows.getString("account"), mapper.map(rows));
       }
       return found;
     }

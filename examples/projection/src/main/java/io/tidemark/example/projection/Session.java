@@ -7,8 +7,8 @@ import java.sql.SQLException;
 import javax.sql.DataSource;
 
 /**
- * A transaction: what the handler writes and the offset behind it, which are committed together or
- * not at all.
+ * A database transaction in which Akka Projections stores both the handler's changes and the
+ * record's offset. Committing them atomically is what applies each transfer exactly once.
  */
 final class Session implements JdbcSession {
   private final Connection connection;
@@ -18,7 +18,7 @@ final class Session implements JdbcSession {
       connection = database.getConnection();
       connection.setAutoCommit(false);
     } catch (SQLException e) {
-      throw new IllegalStateException("the database gives no connection", e);
+      throw new IllegalStateException("Could not open a database connection.", e);
     }
   }
 

@@ -1,4 +1,7 @@
 package io.tidemark.example.projection;
 
-/** What is written to the topic, as JSON, with the account as key; negative to take money out. */
+/**
+ * A deposit, or a withdrawal if the amount is negative. It is written to the topic as JSON, with
+ * the account as its key.
+ */
 public record Transfer(String account, long cents) {}

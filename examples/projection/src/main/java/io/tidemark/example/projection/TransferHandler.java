@@ -4,19 +4,19 @@ import akka.Done;
 import akka.projection.jdbc.javadsl.JdbcHandler;
 import io.tidemark.client.ConsumerRecord;
 
-/** Adds a record to its account's balance, on the dispatcher for what blocks. */
+/** Adds a transfer to its account's balance. It runs on the JDBC dispatcher, so it may block. */
 class TransferHandler extends JdbcHandler<ConsumerRecord<String, Transfer>, Session> {
-  private final int node;
+  private final int nodeId;
 
-  TransferHandler(int node) {
-    this.node = node;
+  TransferHandler(int nodeId) {
+    this.nodeId = nodeId;
   }
 
   @Override
   public void process(Session session, ConsumerRecord<String, Transfer> record) throws Exception {
     session.withConnection(
         connection -> {
-          ReadModel.add(connection, record.value(), node);
+          ReadModel.add(connection, record.value(), nodeId);
           return Done.getInstance();
         });
   }

@@ -47,27 +47,20 @@ public final class SeatsExample {
 
       List<Hold> holds = compete(hamlet);
 
-      int killed = nodes.leader(SHOW.topic(), 0);
+      int killed = nodes.leader(SHOW, "hamlet");
       nodes.kill(killed);
       System.out.println("Node " + killed + ", the leader, is killed");
-      int other = killed % 3 + 1;
+      int survivor = killed % 3 + 1;
 
-      List<Hold> paid = new ArrayList<>();
-      for (Hold hold : holds) {
-        if (hold.seat() % 2 == 0
-            && await(hamlet.get(other).ask(new Pay(hold.seat(), hold.customer())))) {
-          System.out.println(hold.customer() + " pays for seat " + hold.seat());
-          paid.add(hold);
-        }
-      }
+      List<Hold> paid = payForEvenSeats(hamlet.get(survivor), holds);
 
       Seats seats =
           await(
               hamlet
-                  .get(other)
+                  .get(survivor)
                   .watch(new GetSeats())
-                  .filter(it -> it.taken().values().stream().allMatch(Booking::paid))
-                  .runWith(Sink.head(), nodes.node(other)));
+                  .filter(current -> current.taken().values().stream().allMatch(Booking::paid))
+                  .runWith(Sink.head(), nodes.node(survivor)));
       System.out.println(
           "The other holds have expired. Sold seats: " + new TreeMap<>(seats.taken()).keySet());
       return new Result(paid, seats);
@@ -76,7 +69,7 @@ public final class SeatsExample {
 
   /** Asks for each seat through each node at the same time, and returns the holds that succeed. */
   private static List<Hold> compete(Map<Integer, MachineRef<Show.Seats>> hamlet) throws Exception {
-    Map<Hold, CompletionStage<Boolean>> replies = new LinkedHashMap<>();
+    Map<Hold, CompletionStage<Show.HoldResult>> replies = new LinkedHashMap<>();
     for (int seat = 1; seat <= SEATS; seat++) {
       for (int node : hamlet.keySet()) {
         Hold hold = new Hold(seat, "Customer " + (replies.size() + 1));
@@ -85,12 +78,28 @@ public final class SeatsExample {
     }
     List<Hold> holds = new ArrayList<>();
     for (Hold hold : replies.keySet()) {
-      if (await(replies.get(hold))) {
+      if (await(replies.get(hold)) == Show.HoldResult.HELD) {
         System.out.println(hold.customer() + " holds seat " + hold.seat());
         holds.add(hold);
       }
     }
     return holds;
+  }
+
+  private static List<Hold> payForEvenSeats(MachineRef<Seats> show, List<Hold> holds)
+      throws Exception {
+    List<Hold> paid = new ArrayList<>();
+    for (Hold hold : holds) {
+      if (hold.seat() % 2 != 0) {
+        continue;
+      }
+      Show.PayResult result = await(show.ask(new Pay(hold.seat(), hold.customer())));
+      if (result == Show.PayResult.PAID) {
+        System.out.println(hold.customer() + " pays for seat " + hold.seat());
+        paid.add(hold);
+      }
+    }
+    return paid;
   }
 
   private static <T> T await(CompletionStage<T> stage) throws Exception {

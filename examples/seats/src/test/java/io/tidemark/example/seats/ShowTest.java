@@ -28,8 +28,8 @@ class ShowTest {
 
   private static boolean keepsSoldSeats(Seats before, Seats after) {
     return before.taken().entrySet().stream()
-        .filter(it -> it.getValue().paid())
-        .allMatch(it -> it.getValue().equals(after.taken().get(it.getKey())));
+        .filter(entry -> entry.getValue().paid())
+        .allMatch(entry -> entry.getValue().equals(after.taken().get(entry.getKey())));
   }
 
   @Test
@@ -37,7 +37,8 @@ class ShowTest {
     SeatsExample.Result result = SeatsExample.run();
 
     assertEquals(
-        result.paid().stream().collect(toMap(Hold::seat, it -> new Booking(it.customer(), true))),
+        result.paid().stream()
+            .collect(toMap(Hold::seat, hold -> new Booking(hold.customer(), true))),
         result.seats().taken());
   }
 }

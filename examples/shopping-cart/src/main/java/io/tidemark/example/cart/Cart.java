@@ -11,12 +11,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * An ordinary event-sourced entity: nothing in it names Tidemark. Each command is safe to repeat.
+ * A shopping cart as an event-sourced entity that uses only Akka's API. Its commands are
+ * idempotent, because callers retry them after a timeout.
  */
 public final class Cart extends EventSourcedBehavior<Cart.Command, Cart.Event, Cart.Contents> {
   public static final EntityTypeKey<Command> TYPE = EntityTypeKey.create(Command.class, "Cart");
 
-  /** shop.conf binds it to Akka's serializer for JSON. */
+  /** Marks the classes that {@code shop.conf} binds to the JSON serializer. */
   public interface Json {}
 
   public sealed interface Command extends Json {}
@@ -47,28 +48,44 @@ public final class Cart extends EventSourcedBehavior<Cart.Command, Cart.Event, C
   public CommandHandler<Command, Event, Contents> commandHandler() {
     return newCommandHandlerBuilder()
         .forAnyState()
-        .onCommand(
-            SetQuantity.class,
-            (cart, it) -> change(cart, new QuantitySet(it.item(), it.quantity()), it.replyTo()))
-        .onCommand(
-            CheckOut.class, (cart, it) -> change(cart, new CheckedOut(cart.items()), it.replyTo()))
+        .onCommand(SetQuantity.class, this::setQuantity)
+        .onCommand(CheckOut.class, this::checkOut)
         .build();
   }
 
-  private Effect<Event, Contents> change(Contents cart, Event event, ActorRef<Contents> replyTo) {
-    return cart.checkedOut()
-        ? Effect().reply(replyTo, cart)
-        : Effect().persist(event).thenReply(replyTo, changed -> changed);
+  private Effect<Event, Contents> setQuantity(Contents cart, SetQuantity command) {
+    return persistIfOpen(
+        cart, new QuantitySet(command.item(), command.quantity()), command.replyTo());
+  }
+
+  private Effect<Event, Contents> checkOut(Contents cart, CheckOut command) {
+    return persistIfOpen(cart, new CheckedOut(cart.items()), command.replyTo());
+  }
+
+  private Effect<Event, Contents> persistIfOpen(
+      Contents cart, Event event, ActorRef<Contents> replyTo) {
+    if (cart.checkedOut()) {
+      return Effect().reply(replyTo, cart);
+    }
+    return Effect().persist(event).thenReply(replyTo, updatedCart -> updatedCart);
   }
 
   @Override
   public EventHandler<Contents, Event> eventHandler() {
-    return (cart, event) -> {
-      Map<String, Integer> items = new TreeMap<>(cart.items());
-      if (event instanceof QuantitySet it) {
-        items.put(it.item(), it.quantity());
-      }
-      return new Contents(items, event instanceof CheckedOut);
-    };
+    return newEventHandlerBuilder()
+        .forAnyState()
+        .onEvent(QuantitySet.class, Cart::quantitySet)
+        .onEvent(CheckedOut.class, Cart::checkedOut)
+        .build();
+  }
+
+  private static Contents quantitySet(Contents cart, QuantitySet event) {
+    Map<String, Integer> items = new TreeMap<>(cart.items());
+    items.put(event.item(), event.quantity());
+    return new Contents(items, cart.checkedOut());
+  }
+
+  private static Contents checkedOut(Contents cart, CheckedOut event) {
+    return new Contents(event.items(), true);
   }
 }

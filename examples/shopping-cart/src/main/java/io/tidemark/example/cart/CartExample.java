@@ -19,17 +19,19 @@ public final class CartExample {
   static final int CARTS = 30;
 
   /**
-   * @param wholeCarts those that had all their items after the kill
+   * The state of the shop at the end of a run.
+   *
+   * @param intactCarts how many carts still had all their items after the node was killed
    */
-  record Outcome(long wholeCarts, List<String> orders, int openCarts) {}
+  record Outcome(long intactCarts, List<String> orders, int openCarts) {}
 
   private CartExample() {}
 
   public static void main(String[] args) throws Exception {
     Outcome outcome = run();
-    System.out.printf("%s of %s carts have kept their items%n", outcome.wholeCarts(), CARTS);
+    System.out.printf("%s of %s carts have kept their items%n", outcome.intactCarts(), CARTS);
     System.out.printf("%s are still open, and the others became orders:%n", outcome.openCarts());
-    outcome.orders().forEach(it -> System.out.println("  " + it));
+    outcome.orders().forEach(order -> System.out.println("  " + order));
   }
 
   static Outcome run() throws Exception {
@@ -38,27 +40,27 @@ public final class CartExample {
       nodes.createTopic(Shop.ORDERS, 1);
       nodes.createTopic(Shop.OPEN_CARTS, 1, Map.of("cleanup-policy", "compact"));
       Shop shop = Stream.of(1, 2, 3).map(id -> new Shop(nodes.node(id))).toList().get(0);
-      each(CARTS, cart -> shop.setQuantity(cart, "tea", 2));
+      askCarts(CARTS, cart -> shop.setQuantity(cart, "tea", 2));
 
       nodes.kill(2);
-      System.out.println("node 2 is killed");
+      System.out.println("Killed node 2.");
 
-      long whole =
-          each(CARTS, cart -> shop.setQuantity(cart, "cocoa", 1)).stream()
-              .filter(it -> it.items().equals(Map.of("tea", 2, "cocoa", 1)))
+      long intact =
+          askCarts(CARTS, cart -> shop.setQuantity(cart, "cocoa", 1)).stream()
+              .filter(cart -> cart.items().equals(Map.of("tea", 2, "cocoa", 1)))
               .count();
-      each(CARTS / 2, shop::checkOut);
-      each(CARTS, shop::awaitProjection);
-      return new Outcome(whole, orders(nodes), openCarts(nodes));
+      askCarts(CARTS / 2, shop::checkOut);
+      askCarts(CARTS, shop::awaitProjection);
+      return new Outcome(intact, orders(nodes), openCarts(nodes));
     }
   }
 
   static List<String> orders(TidemarkTestKit nodes) throws InterruptedException {
-    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
     while (true) {
       List<String> orders =
           nodes.read(Shop.ORDERS, Deserializer.string(), IsolationLevel.READ_COMMITTED);
-      if (orders.size() >= CARTS / 2 || System.nanoTime() - until > 0) {
+      if (orders.size() >= CARTS / 2 || System.nanoTime() - deadline > 0) {
         return orders;
       }
       TimeUnit.MILLISECONDS.sleep(100);
@@ -73,10 +75,10 @@ public final class CartExample {
     return open.caughtUp().thenApply(done -> open.snapshot().size()).toCompletableFuture().join();
   }
 
-  /** Calls the first carts at once, and waits for all. */
-  static <T> List<T> each(int carts, Function<String, CompletionStage<T>> call) {
+  /** Sends a request to the given number of carts concurrently, and waits for all replies. */
+  static <T> List<T> askCarts(int carts, Function<String, CompletionStage<T>> request) {
     return IntStream.range(0, carts)
-        .mapToObj(it -> call.apply("cart-" + it).toCompletableFuture())
+        .mapToObj(index -> request.apply("cart-" + index).toCompletableFuture())
         .toList()
         .stream()
         .map(CompletableFuture::join)

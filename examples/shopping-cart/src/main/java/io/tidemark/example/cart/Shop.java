@@ -18,46 +18,53 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** Each node runs the carts, a projection of the open ones, and an outbox for orders. */
+/**
+ * Starts the sharded carts, a projection that tracks the open carts in a compacted topic, and an
+ * outbox that publishes an order for each checkout. Create one instance on every node.
+ */
 public final class Shop {
   static final String ORDERS = "orders";
   static final String OPEN_CARTS = "open-carts";
 
-  private static final Duration ATTEMPT = Duration.ofSeconds(1);
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration ASK_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(60);
 
   private final ActorSystem<?> system;
   private final JournalProjection openCarts;
 
   Shop(ActorSystem<?> system) {
     this.system = system;
-    ClusterSharding.get(system).init(Entity.of(Cart.TYPE, it -> new Cart(it.getEntityId())));
-    ProducerSettings<String, String> texts =
+    ClusterSharding.get(system)
+        .init(Entity.of(Cart.TYPE, entity -> new Cart(entity.getEntityId())));
+    ProducerSettings<String, String> producerSettings =
         ProducerSettings.create(
             Tidemark.get(system).client(), Serializer.string(), Serializer.string());
 
     // At least once is enough here: a repeated record of a compacted topic changes nothing.
-    Producer<String, String> producer = Producer.create(texts);
+    Producer<String, String> producer = Producer.create(producerSettings);
     openCarts =
         JournalProjection.<Cart.Event>start(
-            system, OPEN_CARTS, "Cart", it -> producer.send(lastItem(it)));
+            system, OPEN_CARTS, "Cart", envelope -> producer.send(toOpenCartRecord(envelope)));
 
     // An order must not be repeated, so it goes through the outbox.
-    Outbox.<Cart.Event, String, String>start(system, ORDERS, "Cart", texts, Shop::order);
+    Outbox.<Cart.Event, String, String>start(
+        system, ORDERS, "Cart", producerSettings, Shop::toOrderRecords);
   }
 
-  /** The item that an open cart has changed last; a tombstone for a cart that is checked out. */
-  private static ProducerRecord<String, String> lastItem(EventEnvelope<Cart.Event> it) {
-    String item = it.event() instanceof Cart.QuantitySet set ? set.item() : null;
-    return new ProducerRecord<>(OPEN_CARTS, it.persistenceId(), item);
+  /** Returns a record with the item that changed, or a tombstone if the cart was checked out. */
+  private static ProducerRecord<String, String> toOpenCartRecord(
+      EventEnvelope<Cart.Event> envelope) {
+    String item = envelope.event() instanceof Cart.QuantitySet set ? set.item() : null;
+    return new ProducerRecord<>(OPEN_CARTS, envelope.persistenceId(), item);
   }
 
-  private static List<ProducerRecord<String, String>> order(EventEnvelope<Cart.Event> it) {
-    return it.event() instanceof Cart.CheckedOut out
-        ? List.of(
-            new ProducerRecord<>(
-                ORDERS, it.persistenceId(), it.persistenceId() + " " + out.items()))
-        : List.of();
+  private static List<ProducerRecord<String, String>> toOrderRecords(
+      EventEnvelope<Cart.Event> envelope) {
+    if (envelope.event() instanceof Cart.CheckedOut checkedOut) {
+      String cart = envelope.persistenceId();
+      return List.of(new ProducerRecord<>(ORDERS, cart, cart + " " + checkedOut.items()));
+    }
+    return List.of();
   }
 
   CompletionStage<Cart.Contents> setQuantity(String cartId, String item, int quantity) {
@@ -70,15 +77,15 @@ public final class Shop {
 
   /** Completes when the topic of open carts reflects all changes of this cart so far. */
   CompletionStage<Done> awaitProjection(String cartId) {
-    return openCarts.awaitEventsOf("Cart|" + cartId, PATIENCE);
+    return openCarts.awaitEventsOf("Cart|" + cartId, TOTAL_TIMEOUT);
   }
 
-  /** A command on its way to a node that dies is lost, so the caller retries. */
+  /** Retries after a timeout, because Akka loses commands that are sent to a crashed node. */
   private CompletionStage<Cart.Contents> ask(
       String cartId, akka.japi.function.Function<ActorRef<Cart.Contents>, Cart.Command> command) {
     return Patterns.retry(
-        () -> ClusterSharding.get(system).entityRefFor(Cart.TYPE, cartId).ask(command, ATTEMPT),
-        (int) PATIENCE.dividedBy(ATTEMPT),
+        () -> ClusterSharding.get(system).entityRefFor(Cart.TYPE, cartId).ask(command, ASK_TIMEOUT),
+        (int) TOTAL_TIMEOUT.dividedBy(ASK_TIMEOUT),
         system.executionContext());
   }
 }

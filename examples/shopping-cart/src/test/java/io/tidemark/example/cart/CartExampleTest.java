@@ -10,11 +10,11 @@ class CartExampleTest {
   void no_cart_loses_an_item_in_a_kill_and_each_order_is_published_once() throws Exception {
     CartExample.Outcome outcome = CartExample.run();
 
-    assertEquals(CartExample.CARTS, outcome.wholeCarts());
+    assertEquals(CartExample.CARTS, outcome.intactCarts());
     assertEquals(15, outcome.openCarts());
     assertEquals(
         IntStream.range(0, 15)
-            .mapToObj(it -> "Cart|cart-" + it + " {cocoa=1, tea=2}")
+            .mapToObj(index -> "Cart|cart-" + index + " {cocoa=1, tea=2}")
             .sorted()
             .toList(),
         outcome.orders().stream().sorted().toList());

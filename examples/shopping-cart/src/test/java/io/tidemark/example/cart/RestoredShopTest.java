@@ -1,7 +1,7 @@
 package io.tidemark.example.cart;
 
 import static io.tidemark.example.cart.CartExample.CARTS;
-import static io.tidemark.example.cart.CartExample.each;
+import static io.tidemark.example.cart.CartExample.askCarts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.testkit.TidemarkTestKit;
@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A shop loses all three disks. It starts again with one more setting, and is called at once. */
+/** Restores a shop that has lost all three disks, and sends requests while the restore runs. */
 class RestoredShopTest {
   private static final String SHOP = "include required(classpath(\"shop.conf\"))\n";
 
@@ -46,14 +46,14 @@ class RestoredShopTest {
                   Shop shop = new Shop(node);
                   shops.put(id, shop);
                   IntStream.range(0, CARTS / 2)
-                      .forEach(it -> early.add(shop.checkOut("cart-" + it)));
+                      .forEach(index -> early.add(shop.checkOut("cart-" + index)));
                 })
             .start()) {
       assertEquals(
           Collections.nCopies(3 * CARTS / 2, new Cart.Contents(Map.of("tea", 2), true)),
-          early.stream().map(it -> it.toCompletableFuture().join()).toList());
-      each(CARTS, cart -> shops.get(1).setQuantity(cart, "cocoa", 1))
-          .forEach(it -> assertEquals(2, it.items().get("tea")));
+          early.stream().map(reply -> reply.toCompletableFuture().join()).toList());
+      askCarts(CARTS, cart -> shops.get(1).setQuantity(cart, "cocoa", 1))
+          .forEach(cart -> assertEquals(2, cart.items().get("tea")));
       // The projection and the outbox are paused until the operator confirms the restore.
       nodes
           .client()
@@ -62,7 +62,7 @@ class RestoredShopTest {
           .finishRestore()
           .toCompletableFuture()
           .get(1, TimeUnit.MINUTES);
-      each(CARTS, shops.get(1)::awaitProjection);
+      askCarts(CARTS, shops.get(1)::awaitProjection);
       assertEquals(CARTS / 2, CartExample.openCarts(nodes));
       assertEquals(
           IntStream.range(0, CARTS / 2)
@@ -79,8 +79,8 @@ class RestoredShopTest {
       nodes.createTopic(Shop.ORDERS, 1);
       nodes.createTopic(Shop.OPEN_CARTS, 1, Map.of("cleanup-policy", "compact"));
       Shop shop = Stream.of(1, 2, 3).map(id -> new Shop(nodes.node(id))).toList().get(0);
-      each(CARTS, cart -> shop.setQuantity(cart, "tea", 2));
-      each(CARTS / 3, shop::checkOut);
+      askCarts(CARTS, cart -> shop.setQuantity(cart, "tea", 2));
+      askCarts(CARTS / 3, shop::checkOut);
       nodes
           .client()
           .admin()

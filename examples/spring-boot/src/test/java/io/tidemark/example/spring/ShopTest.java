@@ -26,7 +26,7 @@ class ShopTest {
   @TempDir Path dir;
 
   @Test
-  void a_request_in_flight_is_stored_after_sigterm_and_then_the_node_stops_in_order()
+  void a_request_in_flight_is_stored_after_sigterm_and_then_the_node_stops_gracefully()
       throws Exception {
     Process shop = start();
     try {
@@ -79,7 +79,7 @@ class ShopTest {
     String log =
         await()
             .atMost(Duration.ofMinutes(1))
-            .until(() -> Files.readString(dir.resolve("log")), it -> line.matcher(it).find());
+            .until(() -> Files.readString(dir.resolve("log")), text -> line.matcher(text).find());
     Matcher found = line.matcher(log);
     assertTrue(found.find());
     return found;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.time.Duration;
 
 /** The pauses and the time limit of a loop that waits for a condition. */
-final class Patience {
+final class PollingDeadline {
   /** Failed work is retried at least once a minute. */
   private static final Duration LIMIT = Duration.ofMinutes(2);
 
