@@ -42,8 +42,6 @@ import java.util.concurrent.CompletionStage;
  * @param <V> the type of the values; never null
  */
 public final class ReplicatedMap<V> {
-  private static final int PARTITIONS = 3;
-
   private final MachineSet<?, MapMachine.Stored> keys;
   private final String topic;
   private final Serializer<V> serializer;
@@ -61,8 +59,8 @@ public final class ReplicatedMap<V> {
   }
 
   /**
-   * Starts a map with three partitions, whose values are stored as JSON under the same strict rules
-   * as the classes of a {@link MachineType}. Call it on every node during startup.
+   * Starts a map with 12 partitions, whose values are stored as JSON under the same strict rules as
+   * the classes of a {@link MachineType}. Call it on every node during startup.
    *
    * @param name 1 to 196 ASCII letters, digits, dots, underscores or hyphens. The map's topic is
    *     {@code __machines.map.NAME}
@@ -87,7 +85,7 @@ public final class ReplicatedMap<V> {
       List<? extends ValueConverter<?, ?>> converters,
       SchemaChange... changes) {
     StrictJsonSerializer<V> json = StrictJsonSerializer.of(values, converters, changes);
-    return of(machines, name, PARTITIONS, json, json);
+    return of(machines, name, MachineType.DEFAULT_PARTITIONS, json, json);
   }
 
   /**

@@ -261,7 +261,9 @@ class ApplicationCodeTest {
     int before = Thread.activeCount();
 
     for (int i = 0; i < 20; i++) {
-      await(ReplicatedMap.of(machines, "idle-" + i, String.class).put("k", "v"));
+      await(
+          ReplicatedMap.of(machines, "idle-" + i, 3, Serializer.string(), Deserializer.string())
+              .put("k", "v"));
     }
 
     Awaitility.await().atMost(30, SECONDS).until(Thread::activeCount, now -> now - before < 40);

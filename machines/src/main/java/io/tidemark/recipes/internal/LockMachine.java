@@ -132,6 +132,7 @@ public final class LockMachine {
 
   public static final MachineType<Event, Queue> TYPE =
       MachineType.<Event, Queue>of("locks", Queue.FREE)
+          .withPartitions(3)
           .onCommand(Acquire.class, LockMachine::acquire)
           .onCommand(
               Release.class,

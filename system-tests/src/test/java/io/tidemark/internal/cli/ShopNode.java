@@ -27,6 +27,7 @@ public final class ShopNode {
 
   static final MachineType<Held, Integer> SHOW =
       MachineType.<Held, Integer>of("show", 0)
+          .withPartitions(3)
           .onCommand(
               Hold.class,
               (held, hold, effect) ->
