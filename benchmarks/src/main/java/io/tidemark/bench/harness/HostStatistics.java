@@ -75,6 +75,16 @@ public final class HostStatistics {
     return sum(Path.of("/proc/" + pid + "/io"), "wchar:");
   }
 
+  /** The bytes that a process has read from files and sockets, without memory-mapped files. */
+  public static long bytesRead(long pid) {
+    return sum(Path.of("/proc/" + pid + "/io"), "rchar:");
+  }
+
+  /** The bytes that Linux has fetched from disks for a process, including its read-ahead. */
+  public static long bytesReadFromDisk(long pid) {
+    return sum(Path.of("/proc/" + pid + "/io"), "read_bytes:");
+  }
+
   /** The system calls of a process that read or write. Linux counts no others. */
   public static long systemCalls(long pid) {
     return sum(Path.of("/proc/" + pid + "/io"), "syscr:", "syscw:");

@@ -4,7 +4,6 @@ import io.tidemark.machine.Machines;
 import io.tidemark.recipes.ReplicatedMap;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.SplittableRandom;
 
 /** Random values in one map or in many. Each is read back, and compared. */
 public final class LargeMapScenario implements LargeStateScenario {
@@ -24,9 +23,7 @@ public final class LargeMapScenario implements LargeStateScenario {
   }
 
   private ByteBuffer value(int number) {
-    byte[] bytes = new byte[valueBytes];
-    new SplittableRandom(number).nextBytes(bytes);
-    return ByteBuffer.wrap(bytes);
+    return ByteBuffer.wrap(Payloads.of(number, 0, valueBytes));
   }
 
   @Override

@@ -23,11 +23,17 @@ import picocli.CommandLine.Option;
       "Fills nodes that have heaps of 512 MiB and the default settings, and checks their answers."
           + " Then it kills all nodes, starts them, and checks again.",
       "It fails when an answer is wrong, a node ends, or many maps take over 20 threads more than one.",
-      "Messages must leave the heap and the compacted log flat."
+      "Messages must leave the heap and the compacted log flat.",
+      "The part 'journal' instead gives the nodes heaps of 1 GiB, a million entities in a journal of"
+          + " 8 GiB, and a map of a million keys. Under load and with a cold page cache, it kills a"
+          + " node, restarts all nodes, and replaces a disk. It fails if a write is lost or a recovery"
+          + " fails. It needs Linux and 38 GB of free disk space."
     })
 public final class LimitsCommand implements Callable<Integer> {
   private static final Map<String, Integer> FULL_SIZES =
       Map.of(
+          "journal",
+          1_000_000,
           "keys",
           10_000_000,
           "timers",
@@ -51,14 +57,15 @@ public final class LimitsCommand implements Callable<Integer> {
       names = "--part",
       required = true,
       paramLabel = "PART",
-      description = "keys (idempotency keys), timers, map, maps or messages.")
+      description = "keys (idempotency keys), timers, map, maps, messages or journal.")
   private String part;
 
   @Option(
       names = "--size",
       paramLabel = "N",
       description =
-          "Default: 10,000,000 keys or messages; 1,000,000 timers; a map of 2,048 MiB; 200 maps.")
+          "Default: 10,000,000 keys or messages; 1,000,000 timers; a map of 2,048 MiB; 200 maps;"
+              + " a journal of 1,000,000 entities.")
   private Integer size;
 
   @Option(
@@ -89,7 +96,7 @@ public final class LimitsCommand implements Callable<Integer> {
     cluster.check();
     cluster.require(
         FULL_SIZES.containsKey(part),
-        "--part " + part + "; allowed: keys, timers, map, maps, messages");
+        "--part " + part + "; allowed: keys, timers, map, maps, messages, journal");
     size = size == null ? FULL_SIZES.get(part) : size;
     cluster.require("--size", size, 1, 100 * FULL_SIZES.get(part));
     dueSeconds = dueSeconds == null ? 30 + size / 10_000 : dueSeconds;
@@ -103,6 +110,18 @@ public final class LimitsCommand implements Callable<Integer> {
     parameters.put("part", part);
     parameters.put("size", size);
     cluster.addTo(parameters);
+    if (part.equals("journal")) {
+      cluster.require("--size", size, BackgroundUpdates.THREADS, 10 * FULL_SIZES.get(part));
+      cluster.requireSpace(
+          "--size " + size,
+          size * LargeJournalScenario.DISK_BYTES_PER_ENTITY
+              + LargeJournalScenario.DISK_RESERVE_BYTES);
+      return BenchmarkRunner.execute(
+          cluster,
+          parameters,
+          new LargeJournalScenario.Nodes(),
+          bench -> new LargeJournalScenario(bench, size).run());
+    }
     return BenchmarkRunner.execute(cluster, parameters, (nodes, id) -> jvmOptions(), this::measure);
   }
 

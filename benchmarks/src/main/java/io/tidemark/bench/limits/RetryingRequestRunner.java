@@ -13,10 +13,10 @@ import java.util.function.IntFunction;
 
 /** Makes many calls at once. It repeats those that fail, so each must be safe to repeat. */
 public final class RetryingRequestRunner {
-  /** Without any reply. The nodes read their whole logs after a restart. */
+  /** How long a benchmark waits without any reply before it fails. */
   static final long PATIENCE_SECONDS = 180;
 
-  private static final long BACKOFF_MS = 20;
+  static final long BACKOFF_MS = 20;
 
   private record Failed(int number, Throwable cause) {}
 
@@ -30,7 +30,7 @@ public final class RetryingRequestRunner {
   }
 
   /** Returns when the calls with the numbers below {@code count} have succeeded. */
-  void run(String what, int count, int inFlight, IntFunction<CompletionStage<?>> call)
+  public void run(String what, int count, int inFlight, IntFunction<CompletionStage<?>> call)
       throws InterruptedException {
     AtomicInteger done = new AtomicInteger();
     Queue<Failed> failures = new ConcurrentLinkedQueue<>();
