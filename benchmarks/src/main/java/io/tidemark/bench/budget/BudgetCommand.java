@@ -6,6 +6,7 @@ import io.tidemark.bench.harness.BenchmarkRunner;
 import io.tidemark.bench.harness.ClusterOptions;
 import io.tidemark.bench.harness.MeasurementWindow;
 import io.tidemark.bench.harness.RunResults;
+import io.tidemark.bench.limits.StoredDataExtension;
 import io.tidemark.testkit.internal.faults.FaultInjectionAgent;
 import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.io.IOException;
@@ -29,10 +30,13 @@ import picocli.CommandLine.Option;
       "Counts messages, system calls, flushes, wake-ups of threads, allocated bytes and written"
           + " bytes: for each record of some fixed works, and for an idle minute. It fails when a"
           + " count exceeds its limit in benchmarks/src/main/resources/budget.txt.",
+      "The work 'size' counts a recovery, a restart and an idle day at two sizes, four times apart."
+          + " It fails if one of these costs grows with the number of stored events.",
       "It needs Linux. The limits hold for the default options."
     })
 public final class BudgetCommand implements Callable<Integer> {
   private static final String IDLE = "idle";
+  private static final String SIZE = "size";
   private static final int IDLE_PARTITIONS = 30;
   private static final int BACKGROUND_SECONDS = 2;
 
@@ -62,6 +66,7 @@ public final class BudgetCommand implements Callable<Integer> {
     List<String> known =
         new ArrayList<>(BudgetWorkloads.all().stream().map(BudgetWorkload::name).toList());
     known.add(IDLE);
+    known.add(SIZE);
     names = cluster.choose("--works", names, known);
     cluster.require("--idle-seconds", idleSeconds, 1, 3_600);
     cluster.require(Files.exists(Path.of("/proc/self/io")), "it needs Linux's /proc/self/io");
@@ -78,7 +83,7 @@ public final class BudgetCommand implements Callable<Integer> {
       nodes.withSettings(
           BudgetWorkloads.all().stream()
               .map(BudgetWorkload::nodeSettings)
-              .collect(Collectors.joining("\n")));
+              .collect(Collectors.joining("\n", "", "\n" + StoredDataExtension.SETTINGS)));
     }
 
     /**
@@ -112,7 +117,21 @@ public final class BudgetCommand implements Callable<Integer> {
         add(figures, IDLE, count, 60 * idle.perSecond(count));
       }
     }
+    // This comes last, because its data and restarts would change the other counts.
+    if (names.contains(SIZE)) {
+      compareSizes(new StoredSizeCosts(bench, meter), figures);
+    }
     return figures;
+  }
+
+  private void compareSizes(StoredSizeCosts costs, RunResults figures) throws Exception {
+    Map<StoredSizeCosts.Cost, Double> small = costs.measureAt(1);
+    Map<StoredSizeCosts.Cost, Double> large = costs.measureAt(4);
+    small.forEach(
+        (cost, value) -> {
+          add(figures, cost.work(), cost.metric(), value);
+          add(figures, cost.work() + "Growth", cost.metric(), large.get(cost) - value);
+        });
   }
 
   private void measure(BudgetWorkload work, BenchCluster bench, CostMeter meter, RunResults figures)
@@ -140,7 +159,7 @@ public final class BudgetCommand implements Callable<Integer> {
   }
 
   private void add(RunResults figures, String work, CostMetric count, double value) {
-    int decimals = value >= 1_000 ? 0 : value >= 1 ? 2 : 4;
+    int decimals = Math.abs(value) >= 1_000 ? 0 : Math.abs(value) >= 1 ? 2 : 4;
     figures.add(work + "." + count, work + ": " + count, value, decimals);
     budget.check(work, count, value).ifPresent(fault -> figures.faultIf(true, fault));
   }

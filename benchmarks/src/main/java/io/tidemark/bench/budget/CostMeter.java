@@ -64,6 +64,7 @@ final class CostMeter {
           bench.countsOf(id, false).bytes() / BenchCluster.IDS.size(),
           Long::sum);
       sums.merge(CostMetric.SYSTEM_CALLS, HostStatistics.systemCalls(pid), Long::sum);
+      sums.merge(CostMetric.READ_BYTES, HostStatistics.bytesRead(pid), Long::sum);
       sums.merge(CostMetric.WRITTEN_BYTES, HostStatistics.bytesPassed(pid), Long::sum);
       HostStatistics.sleepsByThread(pid)
           .forEach((thread, n) -> sleepsByThread.merge(thread, n, Math::max));

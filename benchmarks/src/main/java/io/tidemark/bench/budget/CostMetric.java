@@ -20,6 +20,8 @@ public enum CostMetric {
   ALL_ALLOCATED_BYTES("allAllocatedBytes"),
   /** That one replica writes to its logs, with the cleaner's copies. */
   LOG_BYTES("logBytes"),
+  /** From files and sockets. */
+  READ_BYTES("readBytes"),
   /** Of one replica. Its limit is a minimum. */
   OPERATIONS_PER_FLUSH("operationsPerFlush");
 
