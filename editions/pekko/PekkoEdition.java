@@ -16,12 +16,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Writes Tidemark for Apache Pekko from the sources for Akka.
+ * Generates the source tree of Tidemark for Apache Pekko from the sources for Akka, so that only
+ * one code base has to be maintained. It renames packages, settings and dependencies with regular
+ * expressions, and then copies in the files from {@code replace} and {@code add}.
  *
- * <p>{@code java editions/pekko/PekkoEdition.java [SOURCES [TARGET]]}. By default, the sources are
- * the current directory, and the target is their {@code target/pekko}. Each file keeps its lines,
- * so stack traces name the lines of the sources. If a text does not translate, the program says
- * what to change, and writes nothing.
+ * <p>Run it with {@code java editions/pekko/PekkoEdition.java [SOURCES [TARGET]]}. By default, it
+ * reads the current directory and writes to {@code target/pekko}. Translation preserves line
+ * numbers, so stack traces also match the original sources. If a text cannot be translated, the
+ * program says what to change, and writes nothing.
  */
 public final class PekkoEdition {
   private static final String HOME = "editions/pekko";
@@ -30,7 +32,9 @@ public final class PekkoEdition {
   private static final Set<String> SKIPPED =
       Set.of(".ci", ".git", ".github", ".idea", ".settings", "target", "editions", "hosts");
 
-  /** These describe Akka, or are data that Akka wrote. */
+  /**
+   * Files that are copied unchanged, because they describe Akka or contain data that Akka wrote.
+   */
   private static final Pattern KEPT =
       Pattern.compile(
           "docs/(how-to/pekko\\.md|reference/versions\\.md|adr/0001-.*|performance-log\\.md)|.*/resources/formats/.*");
@@ -77,7 +81,7 @@ public final class PekkoEdition {
           new Rule(
               "akka-stream-kafka_2\\.13:\\S+ (org.apache.kafka:kafka-clients):[\\d.]+",
               "pekko-connectors-kafka_2.13:1.1.0 $1:3.8.0"),
-          // Pekko needs version 2 of SLF4J, and that another backend.
+          // Pekko needs version 2 of SLF4J, which in turn needs a newer logging backend.
           new Rule("SLF4J 1\\.7", "SLF4J 2"),
           new Rule("(slf4j-simple</artifactId>\\s*<version>)1\\.7\\.\\d+", "$12.0.17"),
           new Rule(
@@ -85,7 +89,8 @@ public final class PekkoEdition {
               "https://pekko.apache.org/docs/pekko-$1/current/"),
           new Rule("com\\.(typesafe|lightbend)\\.akka(\\.management)?", "org.apache.pekko"),
           new Rule("<groupId>io\\.tidemark</groupId>", "<groupId>io.tidemark.pekko</groupId>"),
-          // A class and its package. Other names with dots are settings.
+          // Matches qualified class names. Other dotted names are settings, whose prefix is just
+          // "pekko".
           new Rule("\\bakka(?=(\\.[a-z]\\w*)*\\.[A-Z])", "org.apache.pekko"),
           new Rule("^import (static )?akka\\.", "import $1org.apache.pekko."),
           new Rule("(getLogger\\(\"|<logger name=\")akka\\b", "$1org.apache.pekko"),

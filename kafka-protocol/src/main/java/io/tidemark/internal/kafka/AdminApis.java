@@ -41,7 +41,10 @@ import org.apache.kafka.common.requests.OffsetDeleteRequest;
 import org.apache.kafka.common.requests.RemoveRaftVoterRequest;
 import org.apache.kafka.common.requests.UnregisterBrokerRequest;
 
-/** The APIs that Kafka's tools use. */
+/**
+ * Registers the handlers of the Kafka APIs that administer topics, the cluster and consumer groups.
+ * {@link RequestRouter} calls it once at startup, and registers the remaining APIs itself.
+ */
 final class AdminApis {
   private AdminApis() {}
 

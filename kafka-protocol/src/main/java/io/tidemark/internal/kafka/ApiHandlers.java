@@ -17,7 +17,11 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 
-/** The handler of each API that the port offers. */
+/**
+ * Maps each supported Kafka API key, such as Produce or CreateTopics, to the handler of its
+ * requests. {@link RequestRouter} uses this table both to dispatch requests and to tell clients
+ * which APIs the node supports.
+ */
 final class ApiHandlers {
   /**
    * Answers the requests of one API.
@@ -47,7 +51,8 @@ final class ApiHandlers {
   }
 
   /**
-   * For handlers that work in {@link SequentialRequests}. The client sees an exception as an error.
+   * Registers a handler that returns a future, usually from {@link SequentialRequests}. If the
+   * future fails, the client receives an error response.
    */
   <T extends AbstractRequest> void addSteps(
       ApiKeys api,
@@ -63,7 +68,11 @@ final class ApiHandlers {
                 .thenAccept(answer));
   }
 
-  /** Protects an API whose handler answers from the metadata, and so passes no authorizer. */
+  /**
+   * Requires a permission on the cluster for an API that is already registered. This is necessary
+   * if the handler can answer from the local metadata, because the broker's own authorization then
+   * never sees the request.
+   */
   void restrict(ApiKeys api, Operation onCluster) {
     var handler = byApi.get(api);
     byApi.put(

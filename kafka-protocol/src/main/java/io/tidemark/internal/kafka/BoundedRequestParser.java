@@ -8,22 +8,32 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
 
-/** Parses a request within limits, because two bytes of it can become several objects. */
+/**
+ * Parses a Kafka request, and rejects it if it has too many bytes or fields.
+ *
+ * <p>Two bytes on the wire can become several Java objects, so a small malicious request could
+ * exhaust the heap. Kafka's generated parsers therefore read through this class, which counts the
+ * fields as they are read. The count also gives the heap estimate that {@link
+ * KafkaRequestMemoryLimiter} needs.
+ */
 final class BoundedRequestParser extends ByteBufferAccessor {
   private static final int MAX_HEADER_BYTES = 64 << 10;
   private static final int MAX_BYTES_WITHOUT_RECORDS = 2 << 20;
 
-  /** Numbers and lengths: enough for a request that names each partition of the largest cluster. */
+  /**
+   * The limit on integer and length fields. It is high enough for a request that names every
+   * partition of the largest supported cluster.
+   */
   private static final int MAX_FIELDS = 200_000;
 
-  /** With its step, and its part of the answer. */
+  /** The estimated heap per field, including its processing and its part of the response. */
   private static final int FIELD_BYTES = 256;
 
-  /** Fetches and writes have several fields for each partition. */
+  /** A lower estimate for Fetch and Produce, which have several fields per partition. */
   private static final int PARTITION_FIELD_BYTES = 96;
 
   /**
-   * @param heapBytes about what the work on it holds, besides its bytes
+   * @param heapBytes the estimated heap needed to process the request, excluding its receive buffer
    */
   record Parsed(RequestContext context, AbstractRequest request, long heapBytes) {}
 
@@ -37,7 +47,7 @@ final class BoundedRequestParser extends ByteBufferAccessor {
     int end = payload.limit();
     RequestHeader header = RequestHeader.parse(payload.limit(Math.min(end, MAX_HEADER_BYTES)));
     payload.limit(end);
-    // Some assignors name each topic for each member.
+    // SyncGroup may be large, too, because some assignors list every topic for every member.
     if (header.apiKey() != ApiKeys.PRODUCE
         && header.apiKey() != ApiKeys.SYNC_GROUP
         && end > MAX_BYTES_WITHOUT_RECORDS) {
@@ -59,13 +69,17 @@ final class BoundedRequestParser extends ByteBufferAccessor {
         AbstractRequest.parseRequest(header.apiKey(), header.apiVersion(), reader).request;
     RequestDeduplicator.remove(request.data());
     boolean hasRecords = header.apiKey() == ApiKeys.PRODUCE;
-    long each =
+    long bytesPerField =
         hasRecords || header.apiKey() == ApiKeys.FETCH ? PARTITION_FIELD_BYTES : FIELD_BYTES;
-    // All but records are copied.
-    return new Parsed(context, request, each * reader.fields + (hasRecords ? 0 : payload.limit()));
+    // Parsing copies the contents of the buffer, except for produced records.
+    return new Parsed(
+        context, request, bytesPerField * reader.fields + (hasRecords ? 0 : payload.limit()));
   }
 
-  /** Kafka's parsers compare the length of a list with it, before they allocate the list. */
+  /**
+   * Kafka's parsers compare a list's declared length with this value before they allocate the list,
+   * so capping the value prevents huge allocations.
+   */
   @Override
   public int remaining() {
     return Math.min(super.remaining(), MAX_BYTES_WITHOUT_RECORDS);
@@ -73,23 +87,23 @@ final class BoundedRequestParser extends ByteBufferAccessor {
 
   @Override
   public short readShort() {
-    count();
+    countField();
     return super.readShort();
   }
 
   @Override
   public int readInt() {
-    count();
+    countField();
     return super.readInt();
   }
 
   @Override
   public int readUnsignedVarint() {
-    count();
+    countField();
     return super.readUnsignedVarint();
   }
 
-  private void count() {
+  private void countField() {
     if (++fields > MAX_FIELDS) {
       throw new InvalidRequestException("the request has more than " + MAX_FIELDS + " fields");
     }

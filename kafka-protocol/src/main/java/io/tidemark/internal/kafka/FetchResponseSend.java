@@ -6,11 +6,15 @@ import java.nio.channels.FileChannel;
 import org.apache.kafka.common.network.Send;
 import org.apache.kafka.common.network.TransferableChannel;
 
-/** Writes the answer to a fetch in small parts. */
+/**
+ * Writes a Kafka Fetch response to the client's socket in slices of at most 256 KiB.
+ *
+ * <p>The JDK copies a whole heap buffer into direct memory before each write, even if the socket
+ * then accepts only a small part. Without slicing, a large response to a slow consumer would be
+ * copied over and over.
+ */
 final class FetchResponseSend implements Send {
-  /**
-   * Java first copies all that it is asked to write, even if the socket then takes little of it.
-   */
+  /** The most that a single write passes to the socket. */
   private static final int PART_BYTES = 256 << 10;
 
   private final Send encoded;

@@ -13,9 +13,17 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.network.NetworkReceive;
 
-/** A client's connection: its requests in the order of their arrival. For the loop's thread. */
+/**
+ * Holds the state of one Kafka client's connection: its authenticated user, its quota and its
+ * requests in flight. Only the thread of {@link KafkaConnectionLoop} uses it.
+ *
+ * <p>Requests can complete in any order, but Kafka's protocol requires responses in request order.
+ * This class therefore queues the requests and only ever hands out the oldest one. It also reports
+ * how many bytes are buffered for the client, so that {@link ClientMemoryLimiter} can disconnect a
+ * client that holds too much memory.
+ */
 final class KafkaConnection implements ClientMemoryLimiter.Holder {
-  /** More than a client sends at once; what comes then stays in the socket. */
+  /** More than clients normally send at once. Further requests stay unread in the socket. */
   private static final int MAX_IN_FLIGHT = 8;
 
   /** A request that waits for memory. Only its bytes are kept. */
@@ -23,39 +31,39 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
 
   private final String id;
   private final InetAddress client;
-  private final Consumer<KafkaConnection> answered;
+  private final Consumer<KafkaConnection> onAnswered;
   private final ToLongFunction<KafkaConnection> incompleteBytes;
   private final BiConsumer<KafkaConnection, String> fail;
   private final Deque<RequestExchange> exchanges = new ArrayDeque<>();
   private final long acceptedAt = System.nanoTime();
   private String principal = "";
 
-  /** Of the answer that is being sent; 0 for none. */
+  /** The size of the response that is being sent, or 0 if there is none. */
   private long writingBytes;
 
-  /** A request to log in again, which waits for the answers to all earlier ones; or null. */
-  private NetworkReceive login;
+  /** A SASL re-authentication request that waits until all earlier responses are sent, or null. */
+  private NetworkReceive pendingLogin;
 
-  /** Null for none. No later request is read meanwhile. */
+  /** The request that waits for memory, or null. No later request is read while it waits. */
   Deferred deferred;
 
   /** Null until the client has authenticated. */
   private PrincipalQuota quota;
 
   /**
-   * @param answered is called when one of its requests has an answer
+   * @param onAnswered is called when one of its requests has an answer
    * @param incompleteBytes the size of the request that is still arriving
    * @param fail closes it, with a reason
    */
   KafkaConnection(
       String id,
       InetAddress client,
-      Consumer<KafkaConnection> answered,
+      Consumer<KafkaConnection> onAnswered,
       ToLongFunction<KafkaConnection> incompleteBytes,
       BiConsumer<KafkaConnection, String> fail) {
     this.id = id;
     this.client = client;
-    this.answered = answered;
+    this.onAnswered = onAnswered;
     this.incompleteBytes = incompleteBytes;
     this.fail = fail;
   }
@@ -69,15 +77,17 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
   }
 
   /**
-   * @param release gives the request's bytes back
-   * @param worked runs when it is answered
+   * Adds a request to the queue.
+   *
+   * @param release returns the request's receive buffer to the pool
+   * @param onCompleted runs when the handler has completed the request
    */
-  RequestExchange begin(Runnable release, Runnable worked) {
+  RequestExchange begin(Runnable release, Runnable onCompleted) {
     RequestExchange exchange =
         new RequestExchange(
             () -> {
-              worked.run();
-              answered.accept(this);
+              onCompleted.run();
+              onAnswered.accept(this);
             },
             release);
     exchanges.add(exchange);
@@ -100,7 +110,7 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
   boolean isFull() {
     RequestExchange last = exchanges.peekLast();
     return exchanges.size() >= MAX_IN_FLIGHT
-        || login != null
+        || pendingLogin != null
         || deferred != null
         || (last != null && last.holdsBackLater());
   }
@@ -110,14 +120,14 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
   }
 
   void holdLogin(NetworkReceive handshake) {
-    login = handshake;
+    pendingLogin = handshake;
   }
 
   /** The waiting login, when all earlier answers are sent; else null. */
   NetworkReceive takeLogin() {
-    NetworkReceive due = exchanges.isEmpty() && !isWriting() ? login : null;
+    NetworkReceive due = exchanges.isEmpty() && !isWriting() ? pendingLogin : null;
     if (due != null) {
-      login = null;
+      pendingLogin = null;
     }
     return due;
   }
@@ -149,8 +159,8 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
   public long bufferedBytes() {
     long bytes = writingBytes + incompleteBytes.applyAsLong(this);
     bytes += deferred == null ? 0 : deferred.receive().size();
-    for (RequestExchange each : exchanges) {
-      bytes += each.isAnswered() && each.answer() != null ? each.answer().size() : 0;
+    for (RequestExchange exchange : exchanges) {
+      bytes += exchange.isAnswered() && exchange.answer() != null ? exchange.answer().size() : 0;
     }
     return bytes;
   }
@@ -160,7 +170,9 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
     fail.accept(this, principal + " holds too much in incomplete requests and unread answers");
   }
 
-  /** The memory of what is still worked on is given back, too: nobody will read more of it. */
+  /**
+   * Releases the receive buffers of a closed connection, including those of unfinished requests.
+   */
   void end() {
     exchanges.forEach(RequestExchange::release);
     exchanges.clear();

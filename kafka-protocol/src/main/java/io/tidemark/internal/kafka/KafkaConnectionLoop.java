@@ -39,8 +39,15 @@ import org.apache.kafka.common.utils.Time;
 import org.slf4j.Logger;
 
 /**
- * Reads requests from all connections, and writes the answers, on one thread. Requests of one
- * connection are worked on at the same time, and answered in their order.
+ * The event loop that reads requests from all Kafka clients of a node and writes the responses. It
+ * runs Kafka's own NIO selector, including TLS and SASL, on a single thread, and passes each
+ * request to {@link RequestRouter}.
+ *
+ * <p>For backpressure, the loop stops reading from a connection while too many of its requests are
+ * in flight, its user is over quota, or its next request waits for memory.
+ *
+ * <p>Invariant: the requests of a connection may run concurrently, but their responses are sent in
+ * request order.
  */
 public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(KafkaConnectionLoop.class);
@@ -51,19 +58,22 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   private static final long IDLE_MS = TimeUnit.MINUTES.toMillis(10);
   private static final long POLL_MS = 1_000;
 
-  /** While connections wait for the end of their greeting, their quota, or a starting leader. */
+  /**
+   * The poll timeout while a connection waits for authentication, for its quota, or for a partition
+   * leader to start.
+   */
   private static final long SHORT_POLL_MS = 10;
 
-  /** Connections that wait to be served. */
+  /** The maximum number of accepted sockets that wait to be registered with the selector. */
   static final int BACKLOG = 1_024;
 
   private final RequestRouter router;
   private final ConnectionLimits<KafkaConnection> limits;
   private final ClientQuotas quotas;
-  private final RateLimitedLogger faults = new RateLimitedLogger(LOG);
-  private final SimpleMemoryPool memory;
+  private final RateLimitedLogger warnings = new RateLimitedLogger(LOG);
+  private final SimpleMemoryPool receivePool;
   private final ClientMemoryLimiter buffers;
-  private final KafkaRequestMemoryLimiter work;
+  private final KafkaRequestMemoryLimiter requestMemory;
   private final MemoryAccount readBytes;
   private final Set<KafkaConnection> deferred = new LinkedHashSet<>();
   private final Selector selector;
@@ -71,14 +81,14 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   private final Queue<SocketChannel> accepted = new LinkedBlockingQueue<>(BACKLOG);
   private final Queue<KafkaConnection> answered = new ConcurrentLinkedQueue<>();
 
-  private final Set<KafkaConnection> greeting = new HashSet<>();
+  private final Set<KafkaConnection> authenticating = new HashSet<>();
   private final Set<KafkaConnection> throttled = new HashSet<>();
 
-  private final RequestsAwaitingLeadership held = new RequestsAwaitingLeadership();
-  private final RequestArrivalGracePeriod arriving = new RequestArrivalGracePeriod();
-  private final TlsKeyRotation keys;
+  private final RequestsAwaitingLeadership awaitingLeadership = new RequestsAwaitingLeadership();
+  private final RequestArrivalGracePeriod gracePeriod = new RequestArrivalGracePeriod();
+  private final TlsKeyRotation keyRotation;
 
-  /** Each belongs to a request in flight, and these are limited. */
+  /** Work from other threads. It is bounded, because each task belongs to a request in flight. */
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
   private volatile Thread thread;
@@ -86,7 +96,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * @param channels makes the connections safe
+   * @param channels adds TLS and SASL to new connections, as configured
    */
   KafkaConnectionLoop(
       RequestRouter router,
@@ -98,14 +108,15 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     this.router = router;
     this.limits = new ConnectionLimits<>(maximum);
     this.quotas = quotas;
-    this.keys = new TlsKeyRotation(channels, keysFailed);
+    this.keyRotation = new TlsKeyRotation(channels, keysFailed);
     Metrics metrics = new Metrics();
     this.buffers = router.buffers;
-    this.work = new KafkaRequestMemoryLimiter(budget);
+    this.requestMemory = new KafkaRequestMemoryLimiter(budget);
     this.readBytes = budget.open(MemoryCategory.REQUESTS, "kafka-port");
     // Above the limit of the buffers, so that incomplete requests cannot stop all reading.
     long maxRead = Math.max(MAX_REQUEST_BYTES, readBytes.limit()) * 5 / 4;
-    this.memory = new SimpleMemoryPool(maxRead, MAX_REQUEST_BYTES, false, metrics.sensor("memory"));
+    this.receivePool =
+        new SimpleMemoryPool(maxRead, MAX_REQUEST_BYTES, false, metrics.sensor("memory"));
     this.selector =
         new Selector(
             MAX_REQUEST_BYTES,
@@ -117,7 +128,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
             false,
             false,
             channels,
-            memory,
+            receivePool,
             new SilentLogContext());
   }
 
@@ -130,7 +141,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     return true;
   }
 
-  /** An answer of the connection is there; for any thread. */
+  /** Signals that a response for the connection is ready. Any thread may call it. */
   void answered(KafkaConnection connection) {
     answered.add(connection);
     if (Thread.currentThread() != thread) {
@@ -158,30 +169,33 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
           register(accepted.remove());
           selector.wakeup();
         }
-        // Not those that arrive meanwhile, so that a request of many steps leaves time for others.
+        // Tasks that are added meanwhile wait for the next iteration, so that a request with many
+        // steps cannot starve other connections.
         for (int left = tasks.size(); left > 0; left--) {
           tasks.remove().run();
         }
-        held.handleDue(System.nanoTime());
-        for (KafkaConnection it = answered.poll(); it != null; it = answered.poll()) {
-          write(it);
-          buffers.buffersChanged(it);
+        awaitingLeadership.handleDue(System.nanoTime());
+        for (KafkaConnection connection = answered.poll();
+            connection != null;
+            connection = answered.poll()) {
+          write(connection);
+          buffers.buffersChanged(connection);
         }
-        work.freeLost(System.nanoTime());
+        requestMemory.freeLost(System.nanoTime());
         List.copyOf(deferred).forEach(this::resume);
-        readBytes.set(memory.size() - memory.availableMemory());
-        if (memory.isOutOfMemory()) {
+        readBytes.set(receivePool.size() - receivePool.availableMemory());
+        if (receivePool.isOutOfMemory()) {
           // Kafka's code takes the memory of a request as soon as its length has arrived.
           List.copyOf(connections.values()).forEach(buffers::buffersChanged);
         }
-        List.copyOf(greeting).forEach(this::checkGreeting);
+        List.copyOf(authenticating).forEach(this::checkAuthentication);
         List.copyOf(throttled).forEach(this::muteOrUnmute);
         selector.poll(pollMs());
         selector.disconnected().forEach(this::disconnected);
         selector.completedSends().forEach(sent -> written(sent.destinationId()));
         selector.completedReceives().forEach(this::received);
       } catch (IOException | RuntimeException | OutOfMemoryError | StackOverflowError e) {
-        faults.warn(() -> "The port for Kafka's clients has a fault; it goes on: " + e);
+        warnings.warn(() -> "The port for Kafka's clients has a fault; it goes on: " + e);
       }
     }
     selector.close();
@@ -191,11 +205,13 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     if (!tasks.isEmpty() || !answered.isEmpty()) {
       return 0;
     }
-    return greeting.isEmpty() && throttled.isEmpty() && held.isEmpty() ? POLL_MS : SHORT_POLL_MS;
+    return authenticating.isEmpty() && throttled.isEmpty() && awaitingLeadership.isEmpty()
+        ? POLL_MS
+        : SHORT_POLL_MS;
   }
 
   private void register(SocketChannel socket) {
-    keys.check();
+    keyRotation.check();
     String id = Long.toString(lastId++);
     try {
       socket.configureBlocking(false);
@@ -214,13 +230,14 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
             this::incompleteBytes,
             this::fail);
     connections.put(id, connection);
-    greeting.add(connection);
+    authenticating.add(connection);
     limits
         .add(connection, connection.client())
-        .ifPresent(it -> fail(it, "too many connections; see tidemark.kafka.max-connections"));
+        .ifPresent(
+            evicted -> fail(evicted, "too many connections; see tidemark.kafka.max-connections"));
   }
 
-  private void checkGreeting(KafkaConnection connection) {
+  private void checkAuthentication(KafkaConnection connection) {
     KafkaChannel channel = channelOf(connection);
     if (channel != null && channel.ready()) {
       authenticated(connection);
@@ -230,7 +247,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   }
 
   private void authenticated(KafkaConnection connection) {
-    if (greeting.remove(connection)) {
+    if (authenticating.remove(connection)) {
       connection.authenticated(Acl.USER + channelOf(connection).principal().getName(), quotas);
       muteOrUnmute(connection);
     }
@@ -255,13 +272,14 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   private void disconnected(String id, ChannelState state) {
     KafkaConnection connection = connections.get(id);
     if (connection != null && state.exception() != null) {
-      faults.warn(
+      warnings.warn(
           () ->
               "A Kafka client at %s failed to authenticate: %s"
                   .formatted(connection.client(), state.exception()));
     }
-    // A producer with acks=0 closes at once. Its writes wait on, and count against the limits.
-    if (!held.runAfter(id, () -> tasks.add(() -> forget(id)))) {
+    // A producer with acks=0 may disconnect right after sending. Its writes keep waiting for a
+    // starting leader, and the connection counts against the limits until they have run.
+    if (!awaitingLeadership.runAfter(id, () -> tasks.add(() -> forget(id)))) {
       forget(id);
     }
   }
@@ -270,11 +288,12 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     KafkaChannel channel = channelOf(connection);
     NetworkReceive receive = channel == null ? null : channel.currentReceive();
     long bytes = receive != null && receive.memoryAllocated() ? receive.payload().capacity() : 0;
-    return arriving.hoardedBytes(connection.id(), bytes, memory.isOutOfMemory(), System.nanoTime());
+    return gracePeriod.hoardedBytes(
+        connection.id(), bytes, receivePool.isOutOfMemory(), System.nanoTime());
   }
 
   void fail(KafkaConnection connection, String reason) {
-    faults.warn(
+    warnings.warn(
         () ->
             "Closing the connection of a Kafka client at %s: %s"
                 .formatted(connection.client(), reason));
@@ -282,14 +301,15 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   }
 
   private void received(NetworkReceive receive) {
-    arriving.arrived(receive.source());
+    gracePeriod.arrived(receive.source());
     KafkaConnection connection = connections.get(receive.source());
     if (connection == null || channelOf(connection) == null) {
       release(receive);
       return;
     }
     authenticated(connection);
-    // Only now, so that silent connections can be replaced on a port without a login, too.
+    // A connection is protected from eviction only after its first request. Otherwise, silent
+    // connections could occupy all slots of a port that requires no authentication.
     limits.authenticated(connection);
     connection.quota().received(receive.size(), System.nanoTime());
     if (isLogin(receive.payload())) {
@@ -307,7 +327,10 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
         && request.getShort(0) == ApiKeys.SASL_HANDSHAKE.id;
   }
 
-  /** Kafka's channel writes the answers of a login itself, so no other may be due (KIP-368). */
+  /**
+   * Starts SASL re-authentication (KIP-368). Kafka's channel writes those responses itself, so no
+   * other response may be pending.
+   */
   private void logInAgain(KafkaConnection connection, NetworkReceive handshake) {
     try {
       if (channelOf(connection).maybeBeginServerReauthentication(handshake, System::nanoTime)) {
@@ -330,7 +353,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
       fail(connection, e.toString());
       return;
     }
-    if (work.admits(parsed.heapBytes(), connection.isIdle())) {
+    if (requestMemory.admits(parsed.heapBytes(), connection.isIdle())) {
       start(connection, receive, parsed);
     } else {
       connection.deferred = new KafkaConnection.Deferred(receive, parsed.heapBytes());
@@ -343,7 +366,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   private BoundedRequestParser.Parsed parse(KafkaConnection connection, NetworkReceive receive) {
     var parsed =
         router.parse(receive.payload().duplicate(), channelOf(connection), connection.client());
-    if (parsed.heapBytes() > work.maxBytes()) {
+    if (parsed.heapBytes() > requestMemory.maxBytes()) {
       throw new IllegalArgumentException(
           "the request needs more than half of tidemark.memory; divide it");
     }
@@ -354,7 +377,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     KafkaConnection.Deferred next = connection.deferred;
     if (next != null
         && channelOf(connection) != null
-        && work.admits(next.heapBytes(), connection.isIdle())) {
+        && requestMemory.admits(next.heapBytes(), connection.isIdle())) {
       connection.deferred = null;
       deferred.remove(connection);
       handle(connection, next.receive());
@@ -368,13 +391,13 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
       fail(connection, "its token has expired, and it did not log in again");
       return;
     }
-    Runnable worked = work.take(parsed.heapBytes(), System.nanoTime());
-    RequestExchange exchange = connection.begin(() -> release(receive), worked);
+    Runnable releaseMemory = requestMemory.take(parsed.heapBytes(), System.nanoTime());
+    RequestExchange exchange = connection.begin(() -> release(receive), releaseMemory);
     try {
-      held.handleOrHold(connection.id(), router.route(parsed, exchange));
+      awaitingLeadership.handleOrHold(connection.id(), router.route(parsed, exchange));
       muteOrUnmute(connection);
     } catch (RuntimeException e) {
-      worked.run();
+      releaseMemory.run();
       fail(connection, e.toString());
     }
   }
@@ -388,15 +411,15 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   }
 
   /**
-   * Also a client that has closed its end already: what it sent before is worked on, as it may wait
-   * for no answers.
+   * Returns the connection's channel, or null if it is gone. This includes a channel that the
+   * client has closed, because requests with acks=0 that arrived earlier must still be processed.
    */
   private KafkaChannel channelOf(KafkaConnection connection) {
     KafkaChannel open = selector.channel(connection.id());
     return open == null ? selector.closingChannel(connection.id()) : open;
   }
 
-  /** Sends what is next in order, if it is there. */
+  /** Sends the response to the connection's oldest request, if that response is ready. */
   private void write(KafkaConnection connection) {
     boolean isOpen = selector.channel(connection.id()) != null;
     if (channelOf(connection) == null || (isOpen && connection.isWriting())) {
@@ -440,10 +463,10 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     KafkaConnection connection = connections.remove(id);
     if (connection != null) {
       limits.remove(connection);
-      greeting.remove(connection);
+      authenticating.remove(connection);
       throttled.remove(connection);
-      held.closed(id);
-      arriving.closed(id, System.nanoTime());
+      awaitingLeadership.closed(id);
+      gracePeriod.closed(id, System.nanoTime());
       connection.end();
       if (deferred.remove(connection)) {
         release(connection.deferred.receive());

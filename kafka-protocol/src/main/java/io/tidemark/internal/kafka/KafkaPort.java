@@ -20,11 +20,17 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 
-/** Accepts the connections of Kafka's clients. */
+/**
+ * The TCP listener through which Kafka clients connect to a node, configured by {@code
+ * tidemark.kafka.port}. It uses two threads: one accepts sockets, and the other runs the {@link
+ * KafkaConnectionLoop} that serves them.
+ */
 final class KafkaPort implements ClientPort {
   private static final Logger LOG = EscapingLogger.of(KafkaPort.class);
 
-  /** After a failure, which is often one that lasts: no file handles are left. */
+  /**
+   * The backoff after a failed accept. The cause, such as a lack of file handles, often persists.
+   */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final RateLimitedLogger faults = new RateLimitedLogger(LOG);
@@ -38,7 +44,7 @@ final class KafkaPort implements ClientPort {
   }
 
   /**
-   * @throws IllegalStateException when the address cannot be had
+   * @throws IllegalStateException if the address cannot be bound
    */
   static KafkaPort listen(KafkaSettings settings) {
     try {

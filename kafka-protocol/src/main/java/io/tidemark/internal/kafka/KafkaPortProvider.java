@@ -5,7 +5,10 @@ import io.tidemark.internal.broker.access.ClientPort;
 import io.tidemark.internal.kafka.common.KafkaSettings;
 import java.util.Optional;
 
-/** Opens the port for Kafka's clients, if {@code tidemark.kafka.port} is set. */
+/**
+ * Opens the listener for Kafka clients if {@code tidemark.kafka.port} is set. A node finds this
+ * class through {@code ServiceLoader}, so that the Kafka module can be an optional dependency.
+ */
 public final class KafkaPortProvider implements ClientPort.Provider {
   @Override
   public Optional<ClientPort> open(Config config) {

@@ -8,27 +8,31 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Bounds the objects of the requests that the port works on. They count until the answer, also when
- * the client has left. Huge requests run one at a time beside the others, so they delay only each
- * other. Thread-safe.
+ * Limits the heap that parsed Kafka requests occupy while a node processes them. This class is
+ * thread-safe.
+ *
+ * <p>{@link KafkaConnectionLoop} reserves each request's estimated size here, and postpones a
+ * request that does not fit. The reservation lasts until the request completes, even if the client
+ * disconnects, because the work continues. Very large requests are counted separately and run one
+ * at a time, so that they cannot delay ordinary ones.
  */
 final class KafkaRequestMemoryLimiter {
   /** A connection may always have one such request, for example a heartbeat. */
   private static final int SMALL_BYTES = 8 << 10;
 
-  /** A fault that loses an answer must not close the port for good. */
-  private static final long LOST_NANOS = TimeUnit.MINUTES.toNanos(10);
+  /** Reservations expire, so that a bug that loses a response cannot block the port forever. */
+  private static final long EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private record Taken(MemoryAccount from, long bytes, long at) {}
 
-  private final MemoryAccount usual;
-  private final MemoryAccount huge;
+  private final MemoryAccount ordinaryRequests;
+  private final MemoryAccount hugeRequests;
   private final long maxBytes;
-  private final Map<Object, Taken> running = new LinkedHashMap<>();
+  private final Map<Object, Taken> reservations = new LinkedHashMap<>();
 
   KafkaRequestMemoryLimiter(MemoryBudget budget) {
-    this.usual = budget.open(MemoryCategory.REQUESTS, "kafka-port");
-    this.huge = budget.open(MemoryCategory.REQUESTS, "kafka-port");
+    this.ordinaryRequests = budget.open(MemoryCategory.REQUESTS, "kafka-port");
+    this.hugeRequests = budget.open(MemoryCategory.REQUESTS, "kafka-port");
     this.maxBytes = budget.total() / 2;
   }
 
@@ -38,7 +42,7 @@ final class KafkaRequestMemoryLimiter {
   }
 
   private boolean isHuge(long bytes) {
-    return bytes > usual.limit() / 4;
+    return bytes > ordinaryRequests.limit() / 4;
   }
 
   /**
@@ -46,29 +50,31 @@ final class KafkaRequestMemoryLimiter {
    */
   synchronized boolean admits(long bytes, boolean isAlone) {
     return isHuge(bytes)
-        ? huge.bytes() == 0
-        : usual.bytes() + bytes <= usual.limit() / 2 || isAlone && bytes <= SMALL_BYTES;
+        ? hugeRequests.bytes() == 0
+        : ordinaryRequests.bytes() + bytes <= ordinaryRequests.limit() / 2
+            || isAlone && bytes <= SMALL_BYTES;
   }
 
-  /** Returns what frees it. */
+  /** Reserves the bytes, and returns the action that releases them. */
   synchronized Runnable take(long bytes, long now) {
     Object id = new Object();
-    MemoryAccount from = isHuge(bytes) ? huge : usual;
+    MemoryAccount from = isHuge(bytes) ? hugeRequests : ordinaryRequests;
     from.add(bytes);
-    running.put(id, new Taken(from, bytes, now));
+    reservations.put(id, new Taken(from, bytes, now));
     return () -> free(id);
   }
 
   private synchronized void free(Object id) {
-    Taken taken = running.remove(id);
+    Taken taken = reservations.remove(id);
     if (taken != null) {
       taken.from().add(-taken.bytes());
     }
   }
 
   synchronized void freeLost(long now) {
-    while (!running.isEmpty() && now - running.values().iterator().next().at() > LOST_NANOS) {
-      free(running.keySet().iterator().next());
+    while (!reservations.isEmpty()
+        && now - reservations.values().iterator().next().at() > EXPIRY_NANOS) {
+      free(reservations.keySet().iterator().next());
     }
   }
 }

@@ -16,7 +16,15 @@ import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.requests.OffsetsForLeaderEpochRequest;
 import org.apache.kafka.common.requests.ProduceRequest;
 
-/** Finds the partitions of a request that this broker is about to lead. */
+/**
+ * Finds the partitions in a Kafka request for which this node has been elected leader but is not
+ * ready to serve yet.
+ *
+ * <p>After a topic is created or a leader changes, clients can learn of the new leader before its
+ * replica has started. Instead of failing, such a request waits in {@link
+ * RequestsAwaitingLeadership} for up to five seconds. A Produce request also waits up to one second
+ * for a partition that is missing from this node's metadata.
+ */
 record PendingLeaderships(int brokerId, BrokerApi broker) {
   /** A starting leader recovers its log, and writes its epoch. */
   private static final long START_NANOS = 5_000_000_000L;
@@ -24,7 +32,10 @@ record PendingLeaderships(int brokerId, BrokerApi broker) {
   /** Another broker may have told the client of a partition that this one does not know yet. */
   private static final long METADATA_NANOS = 1_000_000_000L;
 
-  /** A condition for each such partition: whether to wait on, after so many nanoseconds. */
+  /**
+   * Returns a predicate for each partition that is not ready. Given the nanoseconds waited so far,
+   * the predicate says whether to keep waiting.
+   */
   Deque<LongPredicate> awaitedBy(AbstractRequest request) {
     Deque<LongPredicate> awaited = new ArrayDeque<>(0);
     if (request instanceof ProduceRequest produce) {

@@ -5,9 +5,14 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells a crowd of producers from clients that hoard memory. When the port's memory is full, a
- * request of an ordinary size gets some time to arrive before it can cost a connection. After one
- * has failed to, none gets that time for a while. So hoarders cannot take turns to block the port.
+ * Decides whether a partly received Kafka request counts towards disconnecting its client for
+ * holding too much memory.
+ *
+ * <p>A request's buffer is allocated as soon as its length arrives. The buffer pool can therefore
+ * be filled by many healthy producers, but also by attackers who never send the rest. To tell them
+ * apart, a request of up to 2 MiB gets two seconds to arrive while the pool is full. If a request
+ * misses that deadline or is abandoned, nobody gets a grace period for a minute, so attackers
+ * cannot take turns to block the port.
  */
 final class RequestArrivalGracePeriod {
   /** Twice what Kafka's producers send by default. */

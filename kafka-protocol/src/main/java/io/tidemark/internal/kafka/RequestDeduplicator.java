@@ -23,8 +23,12 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * Removes what a request names for a second time, where a few bytes ask for a large answer. So an
- * answer has each part of the cluster's state at most once. Clients look up answers by their names.
+ * Removes duplicate partitions, groups and other entries from a parsed Kafka request.
+ *
+ * <p>Otherwise, a small request could name the same entry thousands of times and make the node
+ * build a huge response. Dropping duplicates is safe, because clients look up results by name and
+ * not by position. A request that writes to the same partition or configures the same resource
+ * twice is rejected instead.
  */
 final class RequestDeduplicator {
   private static final int MAX_REPEATED_CHARACTERS = 4 << 20;
@@ -39,33 +43,38 @@ final class RequestDeduplicator {
    */
   static void remove(ApiMessage request) {
     if (request instanceof FetchRequestData data) {
-      RequestDeduplicator all = new RequestDeduplicator();
+      RequestDeduplicator deduplicator = new RequestDeduplicator();
       for (var topic : data.topics()) {
-        all.remove(topic.topic() + topic.topicId(), topic.partitions(), it -> it.partition());
+        deduplicator.remove(
+            topic.topic() + topic.topicId(), topic.partitions(), it -> it.partition());
       }
     } else if (request instanceof ProduceRequestData data) {
-      RequestDeduplicator all = new RequestDeduplicator();
+      RequestDeduplicator deduplicator = new RequestDeduplicator();
       for (var topic : data.topicData()) {
-        if (all.remove(topic.name() + topic.topicId(), topic.partitionData(), it -> it.index())) {
+        if (deduplicator.remove(
+            topic.name() + topic.topicId(), topic.partitionData(), it -> it.index())) {
           throw new InvalidRequestException("a produce request names a partition twice");
         }
       }
     } else if (request instanceof OffsetFetchRequestData data) {
       removeOffsets(data);
     } else if (request instanceof OffsetForLeaderEpochRequestData data) {
-      RequestDeduplicator all = new RequestDeduplicator();
+      RequestDeduplicator deduplicator = new RequestDeduplicator();
       data.topics()
-          .forEach(topic -> all.remove(topic.topic(), topic.partitions(), it -> it.partition()));
+          .forEach(
+              topic ->
+                  deduplicator.remove(topic.topic(), topic.partitions(), it -> it.partition()));
     } else if (request instanceof DescribeProducersRequestData data) {
-      RequestDeduplicator all = new RequestDeduplicator();
-      data.topics().forEach(topic -> all.remove(topic.name(), topic.partitionIndexes(), it -> it));
+      RequestDeduplicator deduplicator = new RequestDeduplicator();
+      data.topics()
+          .forEach(topic -> deduplicator.remove(topic.name(), topic.partitionIndexes(), it -> it));
     } else if (request instanceof DescribeTransactionsRequestData data) {
       keepFirst(data.transactionalIds(), it -> it);
     } else if (request instanceof DescribeConfigsRequestData data) {
       keepFirst(data.resources(), it -> it.resourceType() + " " + it.resourceName());
     } else if (request instanceof LeaveGroupRequestData data) {
       keepFirst(data.members(), it -> it.memberId() + "\0" + it.groupInstanceId());
-      limit(data.groupId(), data.members().size());
+      limitRepeatedGroupId(data.groupId(), data.members().size());
     } else if (request instanceof AlterConfigsRequestData data) {
       requireOnce(data.resources(), it -> it.resourceType() + " " + it.resourceName());
     } else if (request instanceof IncrementalAlterConfigsRequestData data) {
@@ -73,16 +82,17 @@ final class RequestDeduplicator {
     } else if (request instanceof CreatePartitionsRequestData data) {
       requireOnce(data.topics(), it -> it.name());
     } else if (request instanceof OffsetDeleteRequestData data) {
-      limit(data.groupId(), data.topics().size());
-      RequestDeduplicator all = new RequestDeduplicator();
+      limitRepeatedGroupId(data.groupId(), data.topics().size());
+      RequestDeduplicator deduplicator = new RequestDeduplicator();
       data.topics()
           .forEach(
-              topic -> all.remove(topic.name(), topic.partitions(), it -> it.partitionIndex()));
+              topic ->
+                  deduplicator.remove(topic.name(), topic.partitions(), it -> it.partitionIndex()));
     }
   }
 
   /** Each entry becomes a request of its own, which repeats the group's id. */
-  private static void limit(String groupId, int entries) {
+  private static void limitRepeatedGroupId(String groupId, int entries) {
     if ((long) groupId.length() * entries > MAX_REPEATED_CHARACTERS) {
       throw new InvalidRequestException(
           "%s entries are too many for a group id of %s characters"
@@ -92,15 +102,16 @@ final class RequestDeduplicator {
 
   private static void removeOffsets(OffsetFetchRequestData data) {
     if (data.topics() != null) {
-      RequestDeduplicator all = new RequestDeduplicator();
-      data.topics().forEach(topic -> all.remove(topic.name(), topic.partitionIndexes(), it -> it));
+      RequestDeduplicator deduplicator = new RequestDeduplicator();
+      data.topics()
+          .forEach(topic -> deduplicator.remove(topic.name(), topic.partitionIndexes(), it -> it));
     }
     keepFirst(data.groups(), it -> it.groupId());
     for (var group : data.groups()) {
       if (group.topics() != null) {
-        RequestDeduplicator all = new RequestDeduplicator();
+        RequestDeduplicator deduplicator = new RequestDeduplicator();
         for (var topic : group.topics()) {
-          all.remove(topic.name() + topic.topicId(), topic.partitionIndexes(), it -> it);
+          deduplicator.remove(topic.name() + topic.topicId(), topic.partitionIndexes(), it -> it);
         }
       }
     }

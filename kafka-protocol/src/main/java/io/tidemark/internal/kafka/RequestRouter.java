@@ -75,7 +75,11 @@ import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
 import org.apache.kafka.common.requests.WriteTxnMarkersRequest;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
-/** Reads each request, and gives it to who answers that API. */
+/**
+ * Parses the requests that {@link KafkaConnectionLoop} receives from Kafka clients, dispatches each
+ * to the handler of its API, and encodes the response. It creates all handlers, and answers
+ * ApiVersions itself from the list of registered APIs.
+ */
 final class RequestRouter {
 
   private static final ListenerName LISTENER =
@@ -85,27 +89,27 @@ final class RequestRouter {
   final ClientMemoryLimiter buffers;
 
   private final ApiHandlers handlers;
-  private final RateLimitedLogger faults =
+  private final RateLimitedLogger warnings =
       new RateLimitedLogger(EscapingLogger.of(RequestRouter.class));
-  private final Executor network;
+  private final Executor networkThread;
   private final ProduceRequests produces;
-  private final PendingLeaderships starting;
+  private final PendingLeaderships pendingLeaderships;
   private final ApiVersionCollection versions = new ApiVersionCollection();
 
   /**
    * @param brokerId this node's
-   * @param network runs a task on the thread of the connections
+   * @param networkThread runs a task on the thread of the connections
    */
   RequestRouter(
       int brokerId,
       BrokerApi node,
       KafkaSettings settings,
       ClientMemoryLimiter buffers,
-      Executor network) {
-    BrokerApi broker = new ResponseDispatchingBroker(network::execute, node);
-    this.network = network;
+      Executor networkThread) {
+    BrokerApi broker = new ResponseDispatchingBroker(networkThread::execute, node);
+    this.networkThread = networkThread;
     this.buffers = buffers;
-    this.starting = new PendingLeaderships(brokerId, broker);
+    this.pendingLeaderships = new PendingLeaderships(brokerId, broker);
     this.handlers = new ApiHandlers(broker);
     this.produces = new ProduceRequests(broker);
     handlers.add(ApiKeys.API_VERSIONS, ApiVersionsRequest.class, this::apiVersions);
@@ -202,8 +206,8 @@ final class RequestRouter {
   }
 
   /**
-   * @throws RuntimeException when it is no request, or one that was not offered: there is no answer
-   *     that the client could read
+   * @throws RuntimeException if the request is malformed or its API is not supported. The caller
+   *     must close the connection, because there is no response that the client could parse
    */
   BoundedRequestParser.Parsed parse(
       ByteBuffer payload, KafkaChannel connection, InetAddress client) {
@@ -234,11 +238,12 @@ final class RequestRouter {
             context.principal().getName(),
             context.clientAddress.getHostAddress());
     if (request instanceof ProduceRequest produce && produce.acks() == 0) {
-      // It may have to wait for room at its leader.
+      // The port retries this write if the leader is overloaded, and later writes must not overtake
+      // the retry.
       exchange.holdBackLater();
     }
     return new RequestsAwaitingLeadership.Request(
-        starting.awaitedBy(request),
+        pendingLeaderships.awaitedBy(request),
         System.nanoTime(),
         () -> handle(request, context, caller, exchange));
   }
@@ -247,7 +252,7 @@ final class RequestRouter {
       AbstractRequest request, RequestContext context, Caller caller, RequestExchange exchange) {
     RequestHeader header = context.header;
     Consumer<AbstractResponse> answer =
-        response -> network.execute(() -> send(response, context, exchange));
+        response -> networkThread.execute(() -> send(response, context, exchange));
     try {
       if (request instanceof ProduceRequest produce && produce.acks() == 0) {
         produces.write(produce, caller, exchange);
@@ -259,7 +264,7 @@ final class RequestRouter {
     } catch (InvalidRegularExpression e) {
       answer.accept(request.getErrorResponse(e));
     } catch (RuntimeException e) {
-      faults.warn(() -> "Cannot answer a Kafka client: %s: %s".formatted(e, header));
+      warnings.warn(() -> "Cannot answer a Kafka client: %s: %s".formatted(e, header));
       exchange.closeConnection();
     }
   }
@@ -269,7 +274,7 @@ final class RequestRouter {
       Send send = context.buildResponseSend(response);
       exchange.answer(response instanceof FetchResponse ? new FetchResponseSend(send) : send);
     } catch (RuntimeException e) {
-      faults.warn(
+      warnings.warn(
           () -> "Cannot encode the answer to a Kafka client: %s: %s".formatted(e, context.header));
       exchange.closeConnection();
     }
@@ -287,11 +292,11 @@ final class RequestRouter {
   }
 
   /**
-   * The supported APIs with their versions.
+   * Returns the supported APIs with their versions.
    *
-   * @param asked the same for all versions of the question
+   * @param requestVersion the version of the ApiVersions request, which does not affect the result
    */
-  ApiVersionsResponse versions(short asked) {
+  ApiVersionsResponse versions(short requestVersion) {
     var response =
         new ApiVersionsResponseData().setApiKeys(versions.duplicate()).setFinalizedFeaturesEpoch(0);
     // With this feature, producers use the protocol of KIP-890.

@@ -7,9 +7,12 @@ import java.util.Map;
 import java.util.function.LongPredicate;
 
 /**
- * Requests that wait for {@link PendingLeaderships}, and the later ones of their connections. A
- * refusal would let those overtake the first. Each is in flight, so the limits of connections
- * apply. For the loop's thread.
+ * Queues Kafka requests for partitions whose leader on this node is still starting, as determined
+ * by {@link PendingLeaderships}. Only the thread of {@link KafkaConnectionLoop} uses it.
+ *
+ * <p>If such a request were rejected, the client's next request could succeed before the retry and
+ * reorder its records. The request therefore waits, and all later requests of the same connection
+ * wait behind it. The limit on requests in flight per connection bounds the queues.
  */
 final class RequestsAwaitingLeadership {
   /**
@@ -49,7 +52,10 @@ final class RequestsAwaitingLeadership {
     return held != null && held.add(new Request(new ArrayDeque<>(), 0, action));
   }
 
-  /** Its requests no longer count against any limit, so they cannot wait. Some need no answer. */
+  /**
+   * Runs the queued requests of a closed connection immediately. They cannot stay queued, because
+   * no limit covers them any more, and dropping them would lose writes with acks=0.
+   */
   void closed(String connection) {
     Deque<Request> held = byConnection.remove(connection);
     if (held != null) {

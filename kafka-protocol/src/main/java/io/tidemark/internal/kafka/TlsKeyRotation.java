@@ -8,7 +8,12 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.Reconfigurable;
 import org.apache.kafka.common.network.ChannelBuilder;
 
-/** Gives new connections the port's current keystore and truststore. For the loop's thread. */
+/**
+ * Reloads the keystore and truststore of the Kafka listener when their files change, so that
+ * certificates can be rotated without a restart. {@link KafkaConnectionLoop} calls it for each new
+ * connection, and it checks at most once a second. If the new files are unreadable, the old keys
+ * stay in use.
+ */
 final class TlsKeyRotation {
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 

@@ -1,7 +1,18 @@
 /**
- * The port for Kafka's clients: it reads their requests, and routes each to the handler of its API.
- * The handler of a new Kafka API goes into {@code partition}, {@code group}, {@code transaction} or
- * {@code admin} below, and is registered in {@code RequestRouter} or {@code AdminApis}. Start with
- * {@code KafkaPort}.
+ * Serves Kafka's wire protocol on a TCP port of each node, so that unmodified Kafka clients and
+ * tools can use Tidemark. This package contains the network layer, and its subpackages translate
+ * requests into calls of the node's {@code BrokerApi}.
+ *
+ * <p>{@code KafkaPort} accepts sockets and passes them to {@code KafkaConnectionLoop}, which serves
+ * all connections on one thread, the network thread. {@code RequestRouter} parses each request and
+ * calls the handler of its API. The broker's responses are delivered on the network thread, too, so
+ * handlers must never block.
+ *
+ * <p>The port shares its heap with the application, and does not trust its clients. {@code
+ * BoundedRequestParser} and {@code RequestDeduplicator} limit the cost of a single request, and
+ * {@code KafkaRequestMemoryLimiter} limits the memory of all running requests.
+ *
+ * <p>To support another Kafka API, add a handler to {@code partition}, {@code group}, {@code
+ * transaction} or {@code admin}, and register it in {@code RequestRouter} or {@code AdminApis}.
  */
 package io.tidemark.internal.kafka;

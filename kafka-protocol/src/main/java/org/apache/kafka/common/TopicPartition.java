@@ -4,8 +4,12 @@ import java.io.Serializable;
 import java.util.Comparator;
 
 /**
- * Unlike Kafka's own class, it is comparable. Kafka's requests put it into hash maps, and these
- * take quadratic time for colliding keys that they cannot order.
+ * Replaces Kafka's class of the same name in this module's shaded copy of {@code kafka-clients}, in
+ * order to make it {@link Comparable}.
+ *
+ * <p>Kafka's request classes use it as a key in hash maps. A malicious client can choose topic
+ * names with equal hash codes, and filling a {@code HashMap} with such keys takes quadratic time
+ * unless they can be ordered.
  */
 public record TopicPartition(String topic, int partition)
     implements Comparable<TopicPartition>, Serializable {

@@ -20,8 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * Loads the classes that a node needs for its start, so that {@code bin/tidemark} can store them in
- * a class archive. It runs two nodes in this JVM, and replicates one record.
+ * A short workload from which {@code bin/tidemark} builds a class data sharing (CDS) archive, which
+ * makes nodes start faster. It runs two nodes in this JVM and replicates one record, so that the
+ * JVM loads the classes that a real node needs.
  */
 public final class ClassArchiveTrainingRun {
   private static final Pattern SETTING = Pattern.compile("(tidemark|akka|config)\\.");

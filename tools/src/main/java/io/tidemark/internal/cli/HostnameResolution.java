@@ -7,7 +7,11 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** A new pod's name reaches DNS after the pod has started, and may have the old address before. */
+/**
+ * Makes {@code tidemark node} wait, for up to five minutes, until its host name resolves to a local
+ * address. On Kubernetes, a new pod's DNS record can be missing or still point to the previous pod,
+ * and the node would then fail to bind its ports.
+ */
 final class HostnameResolution {
   private static final Duration LIMIT = Duration.ofMinutes(5);
 

@@ -20,7 +20,11 @@ import java.util.ServiceLoader;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** The command line, {@code bin/tidemark}. */
+/**
+ * The entry point of {@code bin/tidemark}. It dispatches to the subcommands with picocli, and
+ * prints failures as one line instead of a stack trace. The exit code is 2 for invalid arguments,
+ * and 1 if a command throws.
+ */
 @Command(
     name = "tidemark",
     mixinStandardHelpOptions = true,
@@ -53,7 +57,7 @@ import picocli.CommandLine.Command;
     })
 public final class Main implements Runnable {
 
-  /** Reports a wrong command line. */
+  /** The exit code for invalid arguments. */
   public static final int USAGE = 2;
 
   private static final String LOGGING = "logback.configurationFile";
@@ -72,7 +76,10 @@ public final class Main implements Runnable {
     System.exit(execute(args));
   }
 
-  /** Under a name of its own: an application that embeds the library has its own logback.xml. */
+  /**
+   * Selects the command line's Logback configuration. The file is not named logback.xml, so that it
+   * cannot conflict with an application's own.
+   */
   static void useOwnLogging() {
     if (System.getProperty(LOGGING) == null) {
       System.setProperty(LOGGING, "tidemark-logback.xml");

@@ -40,7 +40,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/** Runs one node in the foreground until it gets a signal to stop. */
+/**
+ * Implements {@code tidemark node}, which runs a standalone node in the foreground until the
+ * process is told to stop. It turns the options into configuration and starts an actor system. If
+ * the node is downed or has to rejoin the cluster, the command starts a new actor system in the
+ * same JVM.
+ */
 @Command(
     name = "node",
     mixinStandardHelpOptions = true,
@@ -161,21 +166,22 @@ final class NodeCommand implements Callable<Integer> {
         ActorSystem.create(Behaviors.empty(), ProcessCluster.SYSTEM, settings);
     CompletableFuture<Done> terminated = system.getWhenTerminated().toCompletableFuture();
     warnUntilShutdown(system);
-    AtomicBoolean strayed = new AtomicBoolean();
-    AtomicReference<String> refusal = new AtomicReference<>();
+    AtomicBoolean mustRejoin = new AtomicBoolean();
+    AtomicReference<String> fatalError = new AtomicReference<>();
     try {
       Tidemark node = Tidemark.get(system);
       node.joinCluster(
           () -> {
-            strayed.set(true);
+            mustRejoin.set(true);
             system.terminate();
           });
-      // Not through the pool: the reason must be known before the system has ended.
+      // Use the internal node's stage, whose callbacks are not handed to a thread pool, because the
+      // reason must be recorded before the actor system terminates.
       Node.of(system)
           .whenFailed()
           .thenAccept(
               failure -> {
-                refusal.set(failure.message());
+                fatalError.set(failure.message());
                 system.terminate();
               });
       // Also without a port of its own, a node reports to the dashboards of the others.
@@ -184,8 +190,9 @@ final class NodeCommand implements Callable<Integer> {
         NodeManagementServer.open(system);
       }
     } catch (RuntimeException e) {
-      // A slow start can be overtaken by the node's own wish to start again.
-      if (!wasDowned(system) && !strayed.get() && refusal.get() == null) {
+      // Startup also throws if the node was downed, failed or asked to rejoin meanwhile. Those
+      // cases are handled below.
+      if (!wasDowned(system) && !mustRejoin.get() && fatalError.get() == null) {
         // The error is one line; the actors' logs during shutdown would bury it.
         ((LoggerContext) LoggerFactory.getILoggerFactory()).stop();
         system.terminate();
@@ -194,10 +201,10 @@ final class NodeCommand implements Callable<Integer> {
       }
     }
     terminated.get();
-    if (refusal.get() != null) {
-      throw new IllegalStateException(refusal.get());
+    if (fatalError.get() != null) {
+      throw new IllegalStateException(fatalError.get());
     }
-    return wasDowned(system) || strayed.get();
+    return wasDowned(system) || mustRejoin.get();
   }
 
   private static boolean wasDowned(ActorSystem<Void> system) {
@@ -210,7 +217,7 @@ final class NodeCommand implements Callable<Integer> {
   /** Akka warns of each node that stops at the same time, which is no reason for alarm. */
   private static void warnUntilShutdown(ActorSystem<Void> system) {
     Logger akka = ((LoggerContext) LoggerFactory.getILoggerFactory()).getLogger("akka");
-    Level usual = akka.getLevel();
+    Level originalLevel = akka.getLevel();
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeServiceUnbind(),
@@ -219,49 +226,50 @@ final class NodeCommand implements Callable<Integer> {
               akka.setLevel(Level.ERROR);
               return CompletableFuture.completedFuture(Done.getInstance());
             });
-    system.getWhenTerminated().thenRun(() -> akka.setLevel(usual));
+    system.getWhenTerminated().thenRun(() -> akka.setLevel(originalLevel));
   }
 
   private Config settings() {
-    Map<String, Object> own = new HashMap<>();
+    Map<String, Object> fromOptions = new HashMap<>();
     if (noStorage) {
-      own.put("tidemark.broker.storage", false);
+      fromOptions.put("tidemark.broker.storage", false);
     } else if (id == null || dir == null) {
-      throw wrong(
+      throw usageError(
           (id == null ? "--id" : "--dir")
               + " is missing; only a node with --no-storage needs none");
     }
     if (id != null) {
-      own.put("tidemark.broker.id", id);
+      fromOptions.put("tidemark.broker.id", id);
     }
     if (dir != null) {
-      own.put("tidemark.storage.directory", dir.toAbsolutePath().toString());
+      fromOptions.put("tidemark.storage.directory", dir.toAbsolutePath().toString());
     }
-    own.put("tidemark.broker.rack", rack);
-    own.put("akka.remote.artery.canonical.port", checkPort("--port", port));
-    own.put("akka.remote.artery.canonical.hostname", HostAddresses.withBrackets(host));
+    fromOptions.put("tidemark.broker.rack", rack);
+    fromOptions.put("akka.remote.artery.canonical.port", checkPort("--port", port));
+    fromOptions.put("akka.remote.artery.canonical.hostname", HostAddresses.withBrackets(host));
     if (insecure) {
-      own.put("tidemark.security.insecure", true);
+      fromOptions.put("tidemark.security.insecure", true);
     }
     if (clientPort != 0) {
-      own.put("tidemark.ports.client", clientPort);
+      fromOptions.put("tidemark.ports.client", clientPort);
     }
     if (kafka != 0) {
-      own.put("tidemark.kafka.port", kafka);
-      own.put("tidemark.kafka.host", host);
-      own.put("tidemark.kafka.allow-insecure", insecure);
+      fromOptions.put("tidemark.kafka.port", kafka);
+      fromOptions.put("tidemark.kafka.host", host);
+      fromOptions.put("tidemark.kafka.allow-insecure", insecure);
     }
     if (http != 0) {
-      own.putAll(NodeManagementServer.settings(host, checkPort("--http", http), httpAllowChanges));
+      fromOptions.putAll(
+          NodeManagementServer.settings(host, checkPort("--http", http), httpAllowChanges));
     }
     if (backup != null) {
-      own.put("tidemark.backup.url", BackupTaskClient.absolute(backup));
+      fromOptions.put("tidemark.backup.url", BackupTaskClient.absolute(backup));
     }
     if (restoreFrom != null) {
-      own.put("tidemark.restore.from", BackupTaskClient.absolute(restoreFrom));
+      fromOptions.put("tidemark.restore.from", BackupTaskClient.absolute(restoreFrom));
     }
     if (restoreTime != null) {
-      own.put("tidemark.restore.time", restoreTime);
+      fromOptions.put("tidemark.restore.time", restoreTime);
     }
     seeds.forEach(this::checkSeed);
     Config defaults =
@@ -269,8 +277,8 @@ final class NodeCommand implements Callable<Integer> {
             .withFallback(ConfigFactory.parseResources("tidemark-standalone.conf"));
     try {
       Config all =
-          ConfigFactory.parseMap(own)
-              .withFallback(further())
+          ConfigFactory.parseMap(fromOptions)
+              .withFallback(configFile())
               .withFallback(defaults)
               .withFallback(ConfigFactory.defaultApplication());
       // Resolved last, so that defaults follow the settings that they refer to.
@@ -278,28 +286,28 @@ final class NodeCommand implements Callable<Integer> {
       Tidemark.checkSettings(resolved);
       return resolved;
     } catch (ConfigException | IllegalArgumentException e) {
-      throw wrong(e.getMessage());
+      throw usageError(e.getMessage());
     }
   }
 
-  private Config further() {
+  private Config configFile() {
     if (config == null) {
       return ConfigFactory.empty();
     }
     if (!Files.isReadable(config) || Files.isDirectory(config)) {
-      throw wrong("--config " + config + ": no such file");
+      throw usageError("--config " + config + ": no such file");
     }
     return ConfigFactory.parseFile(config.toFile());
   }
 
   private int checkPort(String option, int port) {
     if (port < 1 || port > 65_535) {
-      throw wrong(option + " " + port + "; allowed: 1 to 65535");
+      throw usageError(option + " " + port + "; allowed: 1 to 65535");
     }
     return port;
   }
 
-  /** Before Akka finds out, with a page of stack traces. */
+  /** Reports an occupied port in one line, before Akka fails with a page of stack traces. */
   private void checkPortIsFree(String option, int port) {
     try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getByName(host))) {
       probe.getLocalPort();
@@ -313,11 +321,11 @@ final class NodeCommand implements Callable<Integer> {
 
   private void checkSeed(String seed) {
     if (!HostAddresses.isHostAndPort(seed)) {
-      throw wrong("--seed " + seed + "; allowed: host:port");
+      throw usageError("--seed " + seed + "; allowed: host:port");
     }
   }
 
-  private ParameterException wrong(String message) {
+  private ParameterException usageError(String message) {
     return new ParameterException(spec.commandLine(), message);
   }
 

@@ -18,7 +18,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** The port that {@code node --http} opens: Akka Management, to which this adds /metrics. */
+/**
+ * Starts the HTTP server of {@code tidemark node --http}. The server is Akka Management with
+ * Tidemark's dashboard and health checks, and this class adds the route {@code /metrics} for
+ * Prometheus.
+ */
 public final class NodeManagementServer implements ManagementRouteProvider {
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);

@@ -1,7 +1,8 @@
 package io.tidemark.internal.cli;
 
 /**
- * A picocli command that another jar on the class path adds to the command line, as a service. It
- * keeps {@code bench} out of the published jars.
+ * Marks a picocli command that another jar adds to {@code bin/tidemark} through {@code
+ * ServiceLoader}. The benchmarks module adds {@code bench} in this way, so that the published
+ * command line does not depend on it.
  */
 public interface Subcommand {}

@@ -1,6 +1,10 @@
 /**
- * The entry point of {@code bin/tidemark}, and the command that runs a node. The other commands are
- * in the subpackages, except for {@code bench}, which the module {@code benchmarks} adds as a
- * {@code Subcommand}. Start with {@code Main}.
+ * Contains the entry point of {@code bin/tidemark} and the command that runs a node. Start with
+ * {@code Main}.
+ *
+ * <p>The other commands are in subpackages: {@code admin} operates a running cluster over HTTP,
+ * {@code log} inspects storage directories, {@code quorum} repairs the metadata of stopped nodes,
+ * and {@code demo} shows a failover on a cluster from {@code local}. The module {@code benchmarks}
+ * adds {@code bench} as a {@code Subcommand}.
  */
 package io.tidemark.internal.cli;

@@ -42,11 +42,11 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Describes, creates and deletes ACLs, as {@code kafka-acls} does. The controller has the current
- * ones.
+ * Handles Kafka's DescribeAcls, CreateAcls and DeleteAcls requests, which {@code kafka-acls} sends.
+ * Even reads go to the active controller, because this node's copy of the ACLs may be out of date.
  */
 public final class AclRequests {
-  /** Of a filter with a rule, in one request. */
+  /** Limits the CPU time of a DeleteAcls request, which compares every filter with every ACL. */
   private static final int MAX_COMPARISONS = 1_000_000;
 
   private final BrokerApi broker;
@@ -103,16 +103,16 @@ public final class AclRequests {
               .formatted(all.size(), MAX_COMPARISONS / all.size()));
     }
     DeleteAclsResponseData response = new DeleteAclsResponseData();
-    Set<Acl> left = new LinkedHashSet<>(all);
+    Set<Acl> remaining = new LinkedHashSet<>(all);
     for (AclBindingFilter filter : request.filters()) {
       DeleteAclsFilterResult result = new DeleteAclsFilterResult();
-      for (AclBinding binding : matching(filter, left)) {
-        left.remove(aclOf(binding));
+      for (AclBinding binding : matching(filter, remaining)) {
+        remaining.remove(aclOf(binding));
         result.matchingAcls().add(DeleteAclsResponse.matchingAcl(binding, ApiError.NONE));
       }
       response.filterResults().add(result);
     }
-    List<Acl> deleted = all.stream().filter(it -> !left.contains(it)).toList();
+    List<Acl> deleted = all.stream().filter(it -> !remaining.contains(it)).toList();
     return alter(caller, deleted, part -> new AlterAcls(List.of(), part))
         .thenApply(done -> new DeleteAclsResponse(response, request.version()));
   }
@@ -168,14 +168,14 @@ public final class AclRequests {
   private static AclBinding bindingOf(Acl acl) {
     return new AclBinding(
         new ResourcePattern(
-            same(ResourceType.class, acl.resource()),
+            constantWithSameName(ResourceType.class, acl.resource()),
             acl.name(),
-            same(PatternType.class, acl.patternType())),
+            constantWithSameName(PatternType.class, acl.patternType())),
         new AccessControlEntry(
             acl.principal(),
             acl.host(),
-            same(AclOperation.class, acl.operation()),
-            same(AclPermissionType.class, acl.permission())));
+            constantWithSameName(AclOperation.class, acl.operation()),
+            constantWithSameName(AclPermissionType.class, acl.permission())));
   }
 
   private static Acl aclOf(AclBinding binding) {
@@ -183,12 +183,12 @@ public final class AclRequests {
     ResourcePattern pattern = binding.pattern();
     Acl acl =
         new Acl(
-            same(Acl.Permission.class, entry.permissionType()),
+            constantWithSameName(Acl.Permission.class, entry.permissionType()),
             entry.principal(),
             entry.host(),
-            same(Acl.Operation.class, entry.operation()),
-            same(Acl.Resource.class, pattern.resourceType()),
-            same(Acl.PatternType.class, pattern.patternType()),
+            constantWithSameName(Acl.Operation.class, entry.operation()),
+            constantWithSameName(Acl.Resource.class, pattern.resourceType()),
+            constantWithSameName(Acl.PatternType.class, pattern.patternType()),
             pattern.name());
     if (AclRules.problemOf(acl) != null) {
       throw Errors.INVALID_REQUEST.exception(AclRules.problemOf(acl));
@@ -196,7 +196,7 @@ public final class AclRequests {
     return acl;
   }
 
-  private static <E extends Enum<E>> E same(Class<E> type, Enum<?> value) {
+  private static <E extends Enum<E>> E constantWithSameName(Class<E> type, Enum<?> value) {
     try {
       return Enum.valueOf(type, value.name());
     } catch (IllegalArgumentException e) {

@@ -46,7 +46,11 @@ import org.apache.kafka.common.requests.RemoveRaftVoterResponse;
 import org.apache.kafka.common.requests.UnregisterBrokerRequest;
 import org.apache.kafka.common.requests.UnregisterBrokerResponse;
 
-/** Describes and changes the brokers and the controller quorum. */
+/**
+ * Handles the Kafka admin requests about cluster membership: DescribeCluster, DescribeQuorum,
+ * AddRaftVoter, RemoveRaftVoter and UnregisterBroker. DescribeCluster is answered from this node's
+ * metadata, and the others are forwarded to the active controller.
+ */
 public final class ClusterRequests {
   private static final String METADATA_TOPIC = "__cluster_metadata";
 
@@ -63,7 +67,7 @@ public final class ClusterRequests {
   public void describe(
       DescribeClusterRequest request, Caller caller, Consumer<AbstractResponse> answer) {
     MetadataImage image = broker.image();
-    // Any broker passes on what is meant for the controller.
+    // This node names itself as the controller, because every node forwards admin requests.
     var response =
         new DescribeClusterResponseData()
             .setClusterId(String.valueOf(image.clusterId()))
@@ -76,17 +80,18 @@ public final class ClusterRequests {
           .setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
           .setErrorMessage("controllers have no port of their own; use --bootstrap-server");
     }
-    for (RegisteredBroker it : image.brokers().values()) {
-      if (!it.kafkaAddress().isEmpty() && (!it.fenced() || request.data().includeFencedBrokers())) {
+    for (RegisteredBroker registered : image.brokers().values()) {
+      if (!registered.kafkaAddress().isEmpty()
+          && (!registered.fenced() || request.data().includeFencedBrokers())) {
         response
             .brokers()
             .add(
                 new DescribeClusterBroker()
-                    .setBrokerId(it.id())
-                    .setHost(TopicResolver.hostOf(it))
-                    .setPort(TopicResolver.portOf(it))
-                    .setRack(TopicResolver.rackOf(it))
-                    .setIsFenced(it.fenced()));
+                    .setBrokerId(registered.id())
+                    .setHost(TopicResolver.hostOf(registered))
+                    .setPort(TopicResolver.portOf(registered))
+                    .setRack(TopicResolver.rackOf(registered))
+                    .setIsFenced(registered.fenced()));
       }
     }
     answer.accept(new DescribeClusterResponse(response));
@@ -100,8 +105,8 @@ public final class ClusterRequests {
         found ->
             answer.accept(
                 new DescribeQuorumResponse(
-                    found instanceof QuorumDescribed it
-                        ? describe(it.quorum(), request.version() >= 2)
+                    found instanceof QuorumDescribed described
+                        ? describe(described.quorum(), request.version() >= 2)
                         : new DescribeQuorumResponseData()
                             .setErrorCode(KafkaErrors.codeOf(found.error()))
                             .setErrorMessage(null))));
@@ -113,15 +118,16 @@ public final class ClusterRequests {
   private DescribeQuorumResponseData describe(QuorumDescription quorum, boolean isDetailed) {
     long now = System.currentTimeMillis();
     Function<QuorumDescription.Replica, ReplicaState> state =
-        it ->
+        replica ->
             new ReplicaState()
-                .setReplicaId(it.brokerId())
+                .setReplicaId(replica.brokerId())
                 .setReplicaDirectoryId(
-                    isDetailed ? TopicResolver.idOf(it.directoryId()) : Uuid.ZERO_UUID)
-                .setLogEndOffset(it.endOffset())
-                .setLastFetchTimestamp(it.sinceFetchMs() < 0 ? -1 : now - it.sinceFetchMs())
+                    isDetailed ? TopicResolver.idOf(replica.directoryId()) : Uuid.ZERO_UUID)
+                .setLogEndOffset(replica.endOffset())
+                .setLastFetchTimestamp(
+                    replica.sinceFetchMs() < 0 ? -1 : now - replica.sinceFetchMs())
                 .setLastCaughtUpTimestamp(
-                    it.sinceCaughtUpMs() < 0 ? -1 : now - it.sinceCaughtUpMs());
+                    replica.sinceCaughtUpMs() < 0 ? -1 : now - replica.sinceCaughtUpMs());
     var log =
         new PartitionData()
             .setLeaderId(quorum.leaderId())

@@ -41,7 +41,12 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
 
-/** Describes and changes settings. Of a broker's, only the throttles can change. */
+/**
+ * Handles Kafka's DescribeConfigs, AlterConfigs and IncrementalAlterConfigs requests for topics and
+ * brokers. Descriptions come from this node's metadata, and changes are forwarded to the active
+ * controller. Most broker settings are read-only, because they come from the node's configuration
+ * file; replication throttles are among the exceptions.
+ */
 public final class ConfigRequests {
   private static final byte TOPIC = ConfigResource.Type.TOPIC.id();
   private static final byte BROKER = ConfigResource.Type.BROKER.id();
@@ -63,10 +68,10 @@ public final class ConfigRequests {
   public void describe(
       DescribeConfigsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
     var response = new DescribeConfigsResponseData();
-    for (DescribeConfigsResource asked : request.data().resources()) {
-      DescribeConfigsResult result = describe(asked, caller);
-      if (asked.configurationKeys() != null && !asked.configurationKeys().isEmpty()) {
-        result.configs().removeIf(it -> !asked.configurationKeys().contains(it.name()));
+    for (DescribeConfigsResource resource : request.data().resources()) {
+      DescribeConfigsResult result = describe(resource, caller);
+      if (resource.configurationKeys() != null && !resource.configurationKeys().isEmpty()) {
+        result.configs().removeIf(it -> !resource.configurationKeys().contains(it.name()));
       }
       if (!request.data().includeDocumentation()) {
         result.configs().forEach(it -> it.setDocumentation(null));
@@ -79,27 +84,27 @@ public final class ConfigRequests {
     answer.accept(new DescribeConfigsResponse(response));
   }
 
-  private DescribeConfigsResult describe(DescribeConfigsResource asked, Caller caller) {
-    String name = asked.resourceName();
+  private DescribeConfigsResult describe(DescribeConfigsResource resource, Caller caller) {
+    String name = resource.resourceName();
     var result =
         new DescribeConfigsResult()
-            .setResourceType(asked.resourceType())
+            .setResourceType(resource.resourceType())
             .setResourceName(name)
             .setErrorMessage(null);
     RequiredPermission access =
-        asked.resourceType() == TOPIC
+        resource.resourceType() == TOPIC
             ? RequiredPermission.topic(Operation.DESCRIBE_CONFIGS, name)
             : RequiredPermission.cluster(Operation.DESCRIBE_CONFIGS);
     if (!broker.allows(caller, access)) {
       return result.setErrorCode(access.denied().code());
     }
-    if (asked.resourceType() == TOPIC) {
+    if (resource.resourceType() == TOPIC) {
       TopicImage topic = broker.image().topicsByName().get(name);
       return topic == null
           ? result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
           : result.setConfigs(KafkaTopicConfigs.describe(topic));
     }
-    if (asked.resourceType() == BROKER) {
+    if (resource.resourceType() == BROKER) {
       if (!name.isEmpty()) {
         result.configs().addAll(KafkaBrokerConfigs.describe(brokerId, settings, broker.image()));
       }
@@ -113,16 +118,16 @@ public final class ConfigRequests {
       IncrementalAlterConfigsRequest request, Caller caller) {
     var response = new IncrementalAlterConfigsResponseData();
     SequentialRequests steps = new SequentialRequests();
-    for (AlterConfigsResource asked : request.data().resources()) {
+    for (AlterConfigsResource resource : request.data().resources()) {
       steps.add(
-          () -> alter(asked, request.data().validateOnly(), caller),
+          () -> alter(resource, request.data().validateOnly(), caller),
           error ->
               response
                   .responses()
                   .add(
                       new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
-                          .setResourceType(asked.resourceType())
-                          .setResourceName(asked.resourceName())
+                          .setResourceType(resource.resourceType())
+                          .setResourceName(resource.resourceName())
                           .setErrorCode(error.error().code())
                           .setErrorMessage(error.message())));
     }
@@ -130,11 +135,11 @@ public final class ConfigRequests {
   }
 
   private CompletableFuture<ApiError> alter(
-      AlterConfigsResource asked, boolean validateOnly, Caller caller) {
+      AlterConfigsResource resource, boolean validateOnly, Caller caller) {
     Map<String, String> set = new HashMap<>();
     List<String> reset = new ArrayList<>();
-    if (asked.resourceType() == BROKER) {
-      for (AlterableConfig change : asked.configs()) {
+    if (resource.resourceType() == BROKER) {
+      for (AlterableConfig change : resource.configs()) {
         reset.add(change.name());
         if (change.configOperation() == OpType.SET.id() && change.value() != null) {
           set.put(change.name(), change.value());
@@ -144,23 +149,23 @@ public final class ConfigRequests {
         }
       }
       return controller.alter(
-          caller, new AlterSettings(ownerOf(asked.resourceName()), set, reset, validateOnly));
+          caller, new AlterSettings(ownerOf(resource.resourceName()), set, reset, validateOnly));
     }
     try {
-      for (AlterableConfig change : asked.configs()) {
+      for (AlterableConfig change : resource.configs()) {
         reset.add(KafkaTopicConfigs.nameOf(change.name()));
-        KafkaTopicConfigs.put(change.name(), valueAfter(change, asked.resourceName()), set);
+        KafkaTopicConfigs.put(change.name(), valueAfter(change, resource.resourceName()), set);
       }
     } catch (ConfigException e) {
       return ControllerGateway.refused(Errors.INVALID_CONFIG, e.getMessage());
     }
     return ask(
-        asked.resourceType(),
-        new AlterTopicConfigs(asked.resourceName(), set, reset, validateOnly),
+        resource.resourceType(),
+        new AlterTopicConfigs(resource.resourceName(), set, reset, validateOnly),
         caller);
   }
 
-  /** Null for the default. */
+  /** Returns the setting's value after the change, or null if it reverts to its default. */
   private String valueAfter(AlterableConfig change, String name) {
     OpType operation = OpType.forId(change.configOperation());
     if (operation == OpType.DELETE || change.value() == null) {
@@ -184,16 +189,16 @@ public final class ConfigRequests {
   public CompletableFuture<AbstractResponse> replace(AlterConfigsRequest request, Caller caller) {
     var response = new AlterConfigsResponseData();
     SequentialRequests steps = new SequentialRequests();
-    for (var asked : request.data().resources()) {
+    for (var resource : request.data().resources()) {
       steps.add(
-          () -> replace(asked, request.validateOnly(), caller),
+          () -> replace(resource, request.validateOnly(), caller),
           error ->
               response
                   .responses()
                   .add(
                       new AlterConfigsResponseData.AlterConfigsResourceResponse()
-                          .setResourceType(asked.resourceType())
-                          .setResourceName(asked.resourceName())
+                          .setResourceType(resource.resourceType())
+                          .setResourceName(resource.resourceName())
                           .setErrorCode(error.error().code())
                           .setErrorMessage(error.message())));
     }
@@ -201,25 +206,25 @@ public final class ConfigRequests {
   }
 
   private CompletableFuture<ApiError> replace(
-      AlterConfigsRequestData.AlterConfigsResource asked, boolean validateOnly, Caller caller) {
+      AlterConfigsRequestData.AlterConfigsResource resource, boolean validateOnly, Caller caller) {
     Map<String, String> set = new HashMap<>();
-    if (asked.resourceType() == BROKER) {
-      SettingsOwner owner = ownerOf(asked.resourceName());
-      asked.configs().stream()
+    if (resource.resourceType() == BROKER) {
+      SettingsOwner owner = ownerOf(resource.resourceName());
+      resource.configs().stream()
           .filter(it -> it.value() != null)
           .forEach(it -> set.put(it.name(), it.value()));
       List<String> all = List.copyOf(broker.image().settings().of(owner).keySet());
       return controller.alter(caller, new AlterSettings(owner, set, all, validateOnly));
     }
     try {
-      asked.configs().forEach(it -> KafkaTopicConfigs.put(it.name(), it.value(), set));
+      resource.configs().forEach(it -> KafkaTopicConfigs.put(it.name(), it.value(), set));
     } catch (ConfigException e) {
       return ControllerGateway.refused(Errors.INVALID_CONFIG, e.getMessage());
     }
-    List<String> reset = List.copyOf(ownOf(asked.resourceName(), broker.image()).keySet());
+    List<String> reset = List.copyOf(overridesOf(resource.resourceName(), broker.image()).keySet());
     return ask(
-        asked.resourceType(),
-        new AlterTopicConfigs(asked.resourceName(), set, reset, validateOnly),
+        resource.resourceType(),
+        new AlterTopicConfigs(resource.resourceName(), set, reset, validateOnly),
         caller);
   }
 
@@ -233,14 +238,15 @@ public final class ConfigRequests {
         caller,
         change,
         image ->
-            ControllerGateway.shows(ownOf(change.topic(), image), change.set(), change.reset()));
+            ControllerGateway.shows(
+                overridesOf(change.topic(), image), change.set(), change.reset()));
   }
 
   private static SettingsOwner ownerOf(String broker) {
     return new SettingsOwner(SettingsOwner.Kind.BROKER, broker);
   }
 
-  private static Map<String, String> ownOf(String name, MetadataImage image) {
+  private static Map<String, String> overridesOf(String name, MetadataImage image) {
     TopicImage topic = image.topicsByName().get(name);
     return topic == null ? Map.of() : topic.configs();
   }

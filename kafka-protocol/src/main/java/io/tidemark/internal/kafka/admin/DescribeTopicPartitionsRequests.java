@@ -26,7 +26,11 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.DescribeTopicPartitionsRequest;
 import org.apache.kafka.common.requests.DescribeTopicPartitionsResponse;
 
-/** Describes partitions in pages, with their eligible leader replicas (KIP-966). */
+/**
+ * Handles Kafka's DescribeTopicPartitions request (KIP-966) from this node's metadata. The response
+ * lists the leader, replicas, ISR and eligible leader replicas of up to 2,000 partitions, with a
+ * cursor for the next page.
+ */
 public final class DescribeTopicPartitionsRequests {
   private static final int MAX_PARTITIONS = 2_000;
 

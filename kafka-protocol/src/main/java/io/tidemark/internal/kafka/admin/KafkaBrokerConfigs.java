@@ -16,15 +16,20 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 
-/** A node's settings under Kafka's names: those that clients and consoles base decisions on. */
+/**
+ * Presents a node's settings under Kafka's broker setting names, such as {@code num.partitions},
+ * for DescribeConfigs responses. Tidemark has no {@code server.properties}, but Kafka clients and
+ * admin UIs base decisions on some of these values, so this class derives them from Tidemark's
+ * configuration.
+ */
 final class KafkaBrokerConfigs {
   private KafkaBrokerConfigs() {}
 
   static List<DescribeConfigsResourceResult> describe(
       int brokerId, KafkaSettings settings, MetadataImage image) {
     NewTopicDefaults topics = settings.newTopics();
-    TopicConfig usual = TopicConfig.parse(topics.configs());
-    long retentionMs = usual.retentionMs();
+    TopicConfig topicDefaults = TopicConfig.parse(topics.configs());
+    long retentionMs = topicDefaults.retentionMs();
     Duration offsets = settings.node().getDuration("tidemark.groups.offsets-retention");
     Map<String, Object> values = new TreeMap<>();
     values.put("node.id", brokerId);
@@ -41,17 +46,18 @@ final class KafkaBrokerConfigs {
         "log.cleanup.policy", topics.configs().getOrDefault(TopicConfig.CLEANUP_POLICY, "delete"));
     values.put(
         "log.message.timestamp.type",
-        usual.timestamps().logAppendTime() ? "LogAppendTime" : "CreateTime");
-    values.put("log.retention.bytes", usual.retentionBytes());
+        topicDefaults.timestamps().logAppendTime() ? "LogAppendTime" : "CreateTime");
+    values.put("log.retention.bytes", topicDefaults.retentionBytes());
     values.put("log.retention.ms", retentionMs);
     values.put(
         "log.retention.hours",
         retentionMs < 0
             ? -1
             : (int) Math.min(Integer.MAX_VALUE, Duration.ofMillis(retentionMs).toHours()));
-    values.put("message.max.bytes", Math.min(usual.maxMessageBytes(), image.maxBatchBytes()));
-    values.put("min.insync.replicas", usual.minInsyncReplicas());
-    values.put("unclean.leader.election.enable", usual.uncleanLeaderElection());
+    values.put(
+        "message.max.bytes", Math.min(topicDefaults.maxMessageBytes(), image.maxBatchBytes()));
+    values.put("min.insync.replicas", topicDefaults.minInsyncReplicas());
+    values.put("unclean.leader.election.enable", topicDefaults.uncleanLeaderElection());
     values.put("offsets.retention.minutes", (int) offsets.toMinutes());
     values.put("transaction.max.timeout.ms", TransactionRequest.InitProducer.MAX_TIMEOUT_MS);
     List<DescribeConfigsResourceResult> all = new ArrayList<>();

@@ -22,8 +22,12 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
 
 /**
- * Kafka's settings of topics with their types and ranges, and their translation into Tidemark's
- * names and units.
+ * Translates topic settings between Kafka's names and units, such as {@code retention.ms}, and
+ * Tidemark's, for the admin requests that create, configure or describe topics.
+ *
+ * <p>Values are validated with Kafka's types and ranges. Settings that have no effect in Tidemark
+ * are accepted, so that existing tools keep working, and descriptions list them under {@code
+ * tidemark.without.effect}.
  */
 final class KafkaTopicConfigs {
   /** Not a setting, but a notice that lists the topic's own settings that change nothing. */

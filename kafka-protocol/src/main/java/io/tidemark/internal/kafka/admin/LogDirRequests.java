@@ -22,7 +22,11 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.DescribeLogDirsRequest;
 import org.apache.kafka.common.requests.DescribeLogDirsResponse;
 
-/** The sizes of this broker's replicas. A broker has one directory. */
+/**
+ * Handles Kafka's DescribeLogDirs request, which reports the size of each replica on this node and
+ * the free disk space. The response always has one log directory, because a node has a single
+ * storage directory.
+ */
 public final class LogDirRequests {
   /** In bytes. */
   private record Space(long total, long usable) {
@@ -77,7 +81,10 @@ public final class LogDirRequests {
                 new DescribeLogDirsResponseData().setResults(List.of(result))));
   }
 
-  /** A disk that hangs blocks one thread, and not the one that serves the clients. */
+  /**
+   * Measures the disk on a separate thread, so that a hanging disk cannot block the network thread.
+   * Concurrent requests share one measurement.
+   */
   private synchronized CompletableFuture<Space> space() {
     if (measuring.isDone()) {
       measuring =

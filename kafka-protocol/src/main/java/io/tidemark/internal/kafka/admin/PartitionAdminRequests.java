@@ -39,7 +39,11 @@ import org.apache.kafka.common.requests.ElectLeadersResponse;
 import org.apache.kafka.common.requests.ListPartitionReassignmentsRequest;
 import org.apache.kafka.common.requests.ListPartitionReassignmentsResponse;
 
-/** Moves the replicas and the leaders of partitions. */
+/**
+ * Handles Kafka's AlterPartitionReassignments, ListPartitionReassignments and ElectLeaders
+ * requests, with which operators move replicas and leadership between nodes. Changes are forwarded
+ * to the active controller, one partition at a time.
+ */
 public final class PartitionAdminRequests {
   private final BrokerApi broker;
   private final ControllerGateway controller;
@@ -58,15 +62,15 @@ public final class PartitionAdminRequests {
             .setErrorMessage(null);
     SequentialRequests steps = new SequentialRequests();
     for (ReassignableTopic topic : request.data().topics()) {
-      var answered = new ReassignableTopicResponse().setName(topic.name());
-      response.responses().add(answered);
+      var topicResponse = new ReassignableTopicResponse().setName(topic.name());
+      response.responses().add(topicResponse);
       for (ReassignablePartition each : topic.partitions()) {
         var move =
             new AlterPartitionReassignment(topic.name(), each.partitionIndex(), each.replicas());
         steps.add(
             () -> reassign(move, mayResize, caller),
             error ->
-                answered
+                topicResponse
                     .partitions()
                     .add(
                         new ReassignablePartitionResponse()
@@ -83,7 +87,9 @@ public final class PartitionAdminRequests {
     boolean resizes =
         move.replicas() != null
             && stateOf(move.topic(), move.partition(), broker.image())
-                .filter(it -> it.replicas().size() - it.removing().size() != move.replicas().size())
+                .filter(
+                    state ->
+                        state.replicas().size() - state.removing().size() != move.replicas().size())
                 .isPresent();
     return resizes && !mayResize
         ? ControllerGateway.refused(
@@ -127,14 +133,14 @@ public final class PartitionAdminRequests {
     var moves = new OngoingTopicReassignment().setName(topic);
     for (int partition : partitions) {
       stateOf(topic, partition, broker.image())
-          .filter(it -> !it.adding().isEmpty() || !it.removing().isEmpty())
+          .filter(state -> !state.adding().isEmpty() || !state.removing().isEmpty())
           .map(
-              it ->
+              state ->
                   new OngoingPartitionReassignment()
                       .setPartitionIndex(partition)
-                      .setReplicas(it.replicas())
-                      .setAddingReplicas(it.adding())
-                      .setRemovingReplicas(it.removing()))
+                      .setReplicas(state.replicas())
+                      .setAddingReplicas(state.adding())
+                      .setRemovingReplicas(state.removing()))
           .ifPresent(moves.partitions()::add);
     }
     return moves;
@@ -150,15 +156,15 @@ public final class PartitionAdminRequests {
     var response = new ElectLeadersResponseData();
     SequentialRequests steps = new SequentialRequests();
     for (String topic : asked.keySet()) {
-      var answered = new ReplicaElectionResult().setTopic(topic);
-      response.replicaElectionResults().add(answered);
+      var topicResponse = new ReplicaElectionResult().setTopic(topic);
+      response.replicaElectionResults().add(topicResponse);
       for (int partition : asked.get(topic)) {
         ElectLeader election = new ElectLeader(topic, partition, unclean);
         if (!isAll || !isDone(election, broker.image())) {
           steps.add(
               () -> elect(election, caller),
               error ->
-                  answered
+                  topicResponse
                       .partitionResult()
                       .add(
                           new PartitionResult()
@@ -180,10 +186,10 @@ public final class PartitionAdminRequests {
   private static boolean isDone(ElectLeader election, MetadataImage image) {
     return stateOf(election.topic(), election.partition(), image)
         .filter(
-            it ->
+            state ->
                 election.unclean()
-                    ? it.leader() != PartitionState.NO_LEADER
-                    : it.leader() == it.replicas().get(0))
+                    ? state.leader() != PartitionState.NO_LEADER
+                    : state.leader() == state.replicas().get(0))
         .isPresent();
   }
 }

@@ -35,7 +35,11 @@ import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.DescribeClientQuotasRequest;
 import org.apache.kafka.common.requests.DescribeClientQuotasResponse;
 
-/** Describes and changes the quotas of users (KIP-546). */
+/**
+ * Handles Kafka's DescribeClientQuotas and AlterClientQuotas requests (KIP-546), which manage the
+ * byte rates that users may produce and consume. Changes are stored in the cluster metadata, and
+ * override {@code tidemark.security.quotas}. Quotas by client ID or IP address are not supported.
+ */
 public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
   private static final String QUOTAS = "tidemark.security.quotas";
 
@@ -45,12 +49,12 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
 
   public void describe(
       DescribeClientQuotasRequest request, Caller caller, Consumer<AbstractResponse> answer) {
-    Config usual = settings.node().getConfig(QUOTAS);
-    Map<String, Map<String, Double>> users = new TreeMap<>(Map.of("", ratesIn(usual)));
-    for (Config own : usual.getConfigList("overrides")) {
+    Config defaults = settings.node().getConfig(QUOTAS);
+    Map<String, Map<String, Double>> users = new TreeMap<>(Map.of("", ratesIn(defaults)));
+    for (Config setting : defaults.getConfigList("overrides")) {
       users.put(
-          own.getString("principal").substring(Acl.USER.length()),
-          ratesIn(own.withFallback(usual)));
+          setting.getString("principal").substring(Acl.USER.length()),
+          ratesIn(setting.withFallback(defaults)));
     }
     broker
         .image()
@@ -73,7 +77,7 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
 
   private static Map<String, Double> ratesIn(Config config) {
     Map<String, Double> rates = new TreeMap<>();
-    RATES.forEach((own, kafka) -> rates.put(kafka, config.getBytes(own).doubleValue()));
+    RATES.forEach((setting, kafka) -> rates.put(kafka, config.getBytes(setting).doubleValue()));
     rates.values().removeIf(rate -> rate == 0);
     return rates;
   }

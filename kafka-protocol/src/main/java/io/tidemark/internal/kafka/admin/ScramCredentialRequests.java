@@ -36,8 +36,9 @@ import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
 /**
- * Describes and changes the SCRAM credentials of users (KIP-554). Users in the node's settings
- * cannot be changed at run time.
+ * Handles the Kafka admin requests that list, set and delete users' SASL/SCRAM credentials
+ * (KIP-554). The controller stores the credentials in the cluster metadata, so they apply to all
+ * nodes. Users from {@code tidemark.kafka.users} are listed, but cannot be changed in this way.
  */
 public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) {
 
@@ -93,15 +94,16 @@ public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) 
 
     /** Returns null, and notes the error, for an unknown or a repeated mechanism. */
     ScramMechanism mechanismOf(byte type) {
-      for (ScramMechanism it : ScramMechanism.values()) {
-        if (it.type() == type
-            && (set.containsKey(it.mechanismName()) || reset.contains(it.mechanismName()))) {
+      for (ScramMechanism mechanism : ScramMechanism.values()) {
+        if (mechanism.type() == type
+            && (set.containsKey(mechanism.mechanismName())
+                || reset.contains(mechanism.mechanismName()))) {
           error =
               new ApiError(
                   Errors.DUPLICATE_RESOURCE, "a request may change a credential only once");
           return null;
-        } else if (it.type() == type) {
-          return it;
+        } else if (mechanism.type() == type) {
+          return mechanism;
         }
       }
       error = new ApiError(Errors.UNSUPPORTED_SASL_MECHANISM, "unknown SCRAM mechanism " + type);

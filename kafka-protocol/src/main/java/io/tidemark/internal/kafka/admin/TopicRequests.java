@@ -54,7 +54,11 @@ import org.apache.kafka.common.requests.DeleteRecordsResponse;
 import org.apache.kafka.common.requests.DeleteTopicsRequest;
 import org.apache.kafka.common.requests.DeleteTopicsResponse;
 
-/** Creates, extends and deletes topics, and deletes their records. */
+/**
+ * Handles Kafka's CreateTopics, CreatePartitions, DeleteTopics and DeleteRecords requests. Topic
+ * changes are forwarded to the active controller, one topic at a time, and DeleteRecords goes to
+ * the partition's leader on this node.
+ */
 public final class TopicRequests {
   private static final int DEFAULT = -1;
 
@@ -170,15 +174,15 @@ public final class TopicRequests {
     if (!broker.allows(caller, RequiredPermission.topic(Operation.DESCRIBE_CONFIGS, name))) {
       return result.setTopicConfigErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
     }
-    for (var it : KafkaTopicConfigs.describe(topic)) {
+    for (var config : KafkaTopicConfigs.describe(topic)) {
       result
           .configs()
           .add(
               new CreatableTopicConfigs()
-                  .setName(it.name())
-                  .setValue(it.value())
-                  .setReadOnly(it.readOnly())
-                  .setConfigSource(it.configSource()));
+                  .setName(config.name())
+                  .setValue(config.value())
+                  .setReadOnly(config.readOnly())
+                  .setConfigSource(config.configSource()));
     }
     return result
         .setNumPartitions(topic.partitions())
@@ -246,7 +250,8 @@ public final class TopicRequests {
             : topic.assignments().stream().map(CreatePartitionsAssignment::brokerIds).toList();
     Predicate<MetadataImage> isExtended =
         image -> image.partitionsOf(topic.name()).size() >= topic.count();
-    // The controller takes the present number for a retry, but Kafka's clients expect an error.
+    // The controller treats a request for the current partition count as a successful retry, but
+    // Kafka's clients expect an error.
     boolean wasExtended = isExtended.test(broker.image());
     return controller
         .ask(
@@ -273,9 +278,10 @@ public final class TopicRequests {
       topic
           .partitions()
           .forEach(
-              it ->
+              partition ->
                   steps.add(
-                      () -> deleteRecords(topic.name(), it, caller), answered.partitions()::add));
+                      () -> deleteRecords(topic.name(), partition, caller),
+                      answered.partitions()::add));
     }
     return steps.then(() -> new DeleteRecordsResponse(response));
   }
@@ -300,11 +306,11 @@ public final class TopicRequests {
     broker.ask(
         caller,
         new io.tidemark.internal.protocol.replica.DeleteRecordsRequest(id, -1, asked.offset()),
-        it ->
+        deleted ->
             done.complete(
                 result
-                    .setErrorCode(KafkaErrors.codeOf(it.error()))
-                    .setLowWatermark(it.logStartOffset())));
+                    .setErrorCode(KafkaErrors.codeOf(deleted.error()))
+                    .setLowWatermark(deleted.logStartOffset())));
     return done;
   }
 }

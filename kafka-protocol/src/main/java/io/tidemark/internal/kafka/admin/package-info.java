@@ -1,5 +1,10 @@
 /**
- * The handlers of Kafka's APIs that administer topics, settings, ACLs, brokers and the quorum. They
- * only translate; the controller decides on each change. Start with {@code TopicRequests}.
+ * Handles the Kafka APIs with which admin clients manage topics, settings, ACLs, quotas, users,
+ * brokers and the controller quorum.
+ *
+ * <p>Most descriptions come from this node's copy of the cluster metadata. Changes are translated
+ * and forwarded to the active controller, which decides on them, so a client can use any node.
+ * {@code KafkaTopicConfigs} and {@code KafkaBrokerConfigs} map between Kafka's and Tidemark's
+ * settings. Start with {@code TopicRequests}.
  */
 package io.tidemark.internal.kafka.admin;

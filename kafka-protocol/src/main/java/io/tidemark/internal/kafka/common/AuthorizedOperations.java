@@ -18,7 +18,10 @@ import io.tidemark.internal.security.Caller;
 import java.util.function.Function;
 import org.apache.kafka.common.acl.AclOperation;
 
-/** The operations that a client may do on a resource, as one bit for each (KIP-430). */
+/**
+ * Computes the {@code authorized_operations} bit field of Kafka responses (KIP-430), which tells a
+ * client what the ACLs allow it to do with a topic, a group or the cluster.
+ */
 public final class AuthorizedOperations {
   private AuthorizedOperations() {}
 

@@ -14,7 +14,14 @@ import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 
-/** Asks the controller for a change. */
+/**
+ * Forwards a change from a Kafka admin request to the active controller, and converts the outcome
+ * to a Kafka error code.
+ *
+ * <p>Clients often read a change back immediately, for example by describing a topic that they have
+ * just created. A successful response can therefore be delayed, for up to about two seconds, until
+ * this node's copy of the metadata shows the change.
+ */
 public final class ControllerGateway {
   private static final Duration PAUSE = Duration.ofMillis(10);
   private static final int MAX_PAUSES = 200;
@@ -30,8 +37,7 @@ public final class ControllerGateway {
   }
 
   /**
-   * @param isVisible a success waits a moment until this broker's metadata shows it, because
-   *     clients look at once
+   * @param isVisible tests whether this node's metadata already shows the change
    */
   public CompletableFuture<ApiError> ask(
       Caller caller, ControllerRequest request, Predicate<MetadataImage> isVisible) {

@@ -11,10 +11,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Asks the group coordinator on this broker. Each question gets exactly one answer. */
+/**
+ * Sends requests from the Kafka API handlers to the consumer group coordinator on this node.
+ *
+ * <p>Every request gets exactly one response, because a missing response would block all later ones
+ * on the client's connection. If the coordinator does not reply in time, the response is {@code
+ * NOT_COORDINATOR}, which makes the client look up the coordinator again and retry.
+ */
 public final class GroupCoordinatorGateway {
   /** Longer than a healthy coordinator takes to write to its log. */
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
   private final BrokerApi broker;
 
@@ -23,24 +29,25 @@ public final class GroupCoordinatorGateway {
   }
 
   public void ask(Caller caller, GroupRequest request, Consumer<GroupResponse> answer) {
-    ask(caller, request, LIMIT, answer);
+    ask(caller, request, DEFAULT_TIMEOUT, answer);
   }
 
   public void ask(
-      Caller caller, GroupRequest request, Duration limit, Consumer<GroupResponse> answer) {
+      Caller caller, GroupRequest request, Duration timeout, Consumer<GroupResponse> answer) {
     // The answer cancels this timer, which would hold the request's memory.
-    CompletableFuture<GroupResponse> once = new CompletableFuture<>();
-    once.thenAccept(answer)
+    CompletableFuture<GroupResponse> firstResponse = new CompletableFuture<>();
+    firstResponse
+        .thenAccept(answer)
         .exceptionally(
             fault -> {
               EscapingLogger.of(GroupCoordinatorGateway.class)
                   .error("Cannot pass a coordinator's answer to a Kafka client", fault);
               return null;
             });
-    broker.group(caller, request, once::complete);
-    once.completeOnTimeout(
+    broker.group(caller, request, firstResponse::complete);
+    firstResponse.completeOnTimeout(
         request.refused(ErrorCode.NOT_COORDINATOR, "the coordinator does not answer"),
-        limit.toMillis(),
+        timeout.toMillis(),
         TimeUnit.MILLISECONDS);
   }
 

@@ -4,7 +4,9 @@ import io.tidemark.internal.security.Caller;
 import java.util.Objects;
 
 /**
- * The sender of a request, as the description of a group shows it.
+ * Identifies the Kafka client that sent a request by its user, host and {@code client.id}. The
+ * group coordinator records the host and client ID of a joining member, so that admin tools can
+ * display them.
  *
  * @param id its {@code client.id}; empty for none
  */

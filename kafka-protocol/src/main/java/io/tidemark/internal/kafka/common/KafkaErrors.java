@@ -3,11 +3,14 @@ package io.tidemark.internal.kafka.common;
 import io.tidemark.common.ErrorCode;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Tidemark's errors as Kafka's clients know them. */
+/**
+ * Converts Tidemark's error codes to those of Kafka's protocol. Most codes are identical. A code
+ * that only Tidemark has becomes the closest Kafka error, or {@code UNKNOWN_SERVER_ERROR}.
+ */
 public final class KafkaErrors {
   private KafkaErrors() {}
 
-  /** Nearly all have Kafka's numbers already. */
+  /** Returns the code to put into a Kafka response. */
   public static short codeOf(ErrorCode error) {
     return switch (error) {
       case DISK_FULL -> Errors.KAFKA_STORAGE_ERROR.code();

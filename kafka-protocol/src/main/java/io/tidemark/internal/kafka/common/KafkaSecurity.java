@@ -23,7 +23,9 @@ import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.utils.Time;
 
 /**
- * Authentication and encryption of clients' connections.
+ * Holds the TLS and SASL settings of a node's listener for Kafka clients. It translates them into
+ * Kafka's broker configuration, so that Kafka's own network classes can encrypt and authenticate
+ * the connections.
  *
  * @param keystore a PKCS#12 or PEM file with the node's key and certificate; empty: without TLS
  * @param truststore certificates of those who may connect; empty: clients need none

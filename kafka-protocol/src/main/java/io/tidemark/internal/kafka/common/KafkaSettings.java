@@ -16,7 +16,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The settings below {@code tidemark.kafka}.
+ * The validated settings of a node's listener for Kafka clients, read from {@code tidemark.kafka}.
+ * Unless {@code allow-insecure} is on, validation rejects a listener that other hosts could use
+ * without authentication, or that would bypass the security of the node's other ports.
  *
  * @param port to listen on, 0 to leave the port closed
  * @param host the address to listen on
@@ -80,7 +82,7 @@ public record KafkaSettings(
     for (String user : users) {
       Matcher parts = USER.matcher(user);
       if (!parts.matches()) {
-        // Not the value: it may hold a password.
+        // The message omits the value, because it may contain a password.
         read.fail(
             PATH + "users",
             "a list of which one element is wrong",

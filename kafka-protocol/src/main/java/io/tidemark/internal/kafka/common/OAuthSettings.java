@@ -10,14 +10,16 @@ import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler;
 
 /**
- * Login with signed tokens (SASL OAUTHBEARER, KIP-768). A token's subject is the user's name.
+ * The settings under {@code tidemark.kafka.oauth}, which let Kafka clients authenticate with signed
+ * JSON Web Tokens (SASL OAUTHBEARER, KIP-768). The token's subject becomes the user name for ACLs
+ * and quotas.
  *
  * @param jwksUrl where the issuer's public keys are; empty when tokens are not accepted
  */
 record OAuthSettings(String jwksUrl, String issuer, String audience) {
   static final String MECHANISM = OAuthBearerLoginModule.OAUTHBEARER_MECHANISM;
 
-  /** Tokens are longer than other greetings. */
+  /** Tokens need a higher size limit than the messages of other SASL mechanisms. */
   static final int MAX_TOKEN_BYTES = 16 << 10;
 
   private static final String PATH = "tidemark.kafka.oauth.";

@@ -2,7 +2,13 @@ package io.tidemark.internal.kafka.common;
 
 import org.apache.kafka.common.network.Send;
 
-/** One request and its answer. It is answered once, on any thread. */
+/**
+ * Carries the outcome of one Kafka request from its handler to the network thread, which keeps the
+ * exchanges of each connection in request order.
+ *
+ * <p>The handler completes the exchange exactly once, from any thread: with a response, without a
+ * response (for {@code acks=0}), or by asking for the connection to be closed.
+ */
 public final class RequestExchange {
   private enum Outcome {
     OPEN,
@@ -11,14 +17,14 @@ public final class RequestExchange {
     CLOSE
   }
 
-  private final Runnable done;
+  private final Runnable onCompleted;
   private final Runnable release;
   private Send answer;
   private boolean mustNotBeOvertaken;
   private volatile Outcome outcome = Outcome.OPEN;
 
-  public RequestExchange(Runnable done, Runnable release) {
-    this.done = done;
+  public RequestExchange(Runnable onCompleted, Runnable release) {
+    this.onCompleted = onCompleted;
     this.release = release;
   }
 
@@ -27,26 +33,29 @@ public final class RequestExchange {
     end(Outcome.ANSWER);
   }
 
-  /** The client waits for nothing. */
+  /** Completes a request for which the client expects no response. */
   public void completeWithoutResponse() {
     end(Outcome.SILENCE);
   }
 
-  /** The only way to say something to a client that waits for nothing. */
+  /** Closes the connection, which is the only way to report an error to a producer with acks=0. */
   public void closeConnection() {
     end(Outcome.CLOSE);
   }
 
   private void end(Outcome how) {
     outcome = how;
-    done.run();
+    onCompleted.run();
   }
 
   public boolean isAnswered() {
     return outcome != Outcome.OPEN;
   }
 
-  /** The connection's next request is read only after this one's end. For the loop's thread. */
+  /**
+   * Stops reading from the connection until this request completes. Only the network thread may
+   * call it.
+   */
   public void holdBackLater() {
     mustNotBeOvertaken = true;
   }

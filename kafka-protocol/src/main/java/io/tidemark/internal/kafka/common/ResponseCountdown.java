@@ -2,24 +2,28 @@ package io.tidemark.internal.kafka.common;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Runs something when the last of several answers has come. For any threads. */
+/**
+ * Runs a callback once a given number of responses have arrived. A handler that splits a Kafka
+ * request into concurrent internal requests, such as one per partition, uses it to send the
+ * combined response. This class is thread-safe.
+ */
 public final class ResponseCountdown {
-  private final AtomicInteger left;
-  private final Runnable last;
+  private final AtomicInteger remaining;
+  private final Runnable onAllAnswered;
 
   /**
    * @param answers how many are expected; at 0 it runs at once
    */
-  public ResponseCountdown(int answers, Runnable last) {
-    // One more is the constructor's: it makes the case of no answers the same as the others.
-    this.left = new AtomicInteger(answers + 1);
-    this.last = last;
+  public ResponseCountdown(int answers, Runnable onAllAnswered) {
+    // The constructor counts down once itself, so that zero responses need no special case.
+    this.remaining = new AtomicInteger(answers + 1);
+    this.onAllAnswered = onAllAnswered;
     answered();
   }
 
   public void answered() {
-    if (left.decrementAndGet() == 0) {
-      last.run();
+    if (remaining.decrementAndGet() == 0) {
+      onAllAnswered.run();
     }
   }
 }

@@ -12,7 +12,11 @@ import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
-/** The credentials of the users in the node's settings, and of those in the metadata. */
+/**
+ * Supplies Kafka's SASL/SCRAM server code with the credentials of a user who logs in. Users from
+ * {@code tidemark.kafka.users} take precedence. All others are looked up in the current cluster
+ * metadata, so changes made with Kafka's admin API apply without a restart.
+ */
 final class ScramUsers extends CredentialCache {
   private final Map<String, Cache<ScramCredential>> byMechanism = new HashMap<>();
 

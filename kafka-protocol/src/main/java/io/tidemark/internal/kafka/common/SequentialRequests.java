@@ -8,8 +8,9 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
- * The parts of one administrative request. They run one after the other, so that a large request
- * cannot fill the queues that brokers need, too.
+ * Runs the asynchronous steps of one Kafka admin request, such as one step per topic to create, one
+ * at a time, and then builds the response. If all steps were started at once, a large request could
+ * fill the controller's or a coordinator's queue and crowd out the cluster's own traffic.
  */
 public final class SequentialRequests {
   private final Queue<Supplier<CompletableFuture<?>>> steps = new ArrayDeque<>();
@@ -25,7 +26,10 @@ public final class SequentialRequests {
     return all.thenApply(done -> response.get());
   }
 
-  /** A step gets its future when it is due, and is forgotten when it has run. */
+  /**
+   * Starts steps until one has to wait. Completed steps are handled in a loop, because recursion
+   * could overflow the stack.
+   */
   @SuppressWarnings("FutureReturnValueIgnored") // Each failure ends in all.
   private void advance() {
     try {

@@ -5,8 +5,9 @@ import org.slf4j.Logger;
 import org.slf4j.helpers.NOPLogger;
 
 /**
- * Kafka's network code would log each bad connection. {@code KafkaConnectionLoop} logs one a
- * minute.
+ * Disables logging in the network classes that Tidemark reuses from Kafka. They log every failed
+ * connection, so any client could flood the log. {@code KafkaConnectionLoop} reports such failures
+ * instead, at most once a minute.
  */
 public final class SilentLogContext extends LogContext {
   @Override

@@ -15,7 +15,11 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Finds what clients name, by the topic's name or, in newer versions, by its id. */
+/**
+ * Looks up the topics and partitions of a Kafka request in a snapshot of the cluster metadata.
+ * Older protocol versions identify a topic by name and newer ones by ID, and this class hides the
+ * difference from the handlers. Its static methods convert IDs and broker addresses for responses.
+ */
 public final class TopicResolver {
 
   private final MetadataImage image;

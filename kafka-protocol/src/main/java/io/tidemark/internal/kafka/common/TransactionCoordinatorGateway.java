@@ -12,7 +12,11 @@ import io.tidemark.internal.protocol.replica.TransactionResponse;
 import io.tidemark.internal.security.Caller;
 import java.util.function.Consumer;
 
-/** Asks the transaction coordinators on this broker. Each question gets exactly one answer. */
+/**
+ * Sends requests from the Kafka API handlers to a transaction coordinator on this node. Each
+ * partition of the internal transaction topic has its own coordinator, so this class selects the
+ * partition for the request. It also replaces error codes that older clients do not know.
+ */
 public final class TransactionCoordinatorGateway {
   private final BrokerApi broker;
 

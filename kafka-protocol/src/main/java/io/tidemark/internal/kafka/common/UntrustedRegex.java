@@ -7,8 +7,12 @@ import java.util.function.Predicate;
 import org.apache.kafka.common.errors.InvalidRegularExpression;
 
 /**
- * A regular expression from a client. RE2 matches in time that is linear in the name and in the
- * expression, after it has written out all counted repetitions.
+ * Compiles a regular expression from a Kafka client, such as a topic subscription pattern, without
+ * letting the client exhaust the node's CPU or memory.
+ *
+ * <p>It uses RE2, which matches in linear time. However, RE2 expands counted repetitions such as
+ * <code>a{1000}</code> when it compiles them, so expressions that would expand too far are rejected
+ * first.
  */
 public final class UntrustedRegex {
   private static final int MAX_LENGTH = 1_000;

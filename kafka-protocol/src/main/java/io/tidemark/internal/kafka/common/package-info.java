@@ -1,6 +1,10 @@
 /**
- * The parts that the handlers of Kafka's APIs share: settings, error codes, and calls to the
- * controller and the coordinators. No handler is here. Start with {@code KafkaErrors} and {@code
- * RequestExchange}.
+ * Contains the code that the Kafka listener and its request handlers share.
+ *
+ * <p>{@code KafkaSettings} and {@code KafkaSecurity} configure the listener. {@code TopicResolver}
+ * and {@code KafkaErrors} translate identifiers and error codes. The three {@code *Gateway} classes
+ * call the controller and the group and transaction coordinators. When a Kafka request needs
+ * several internal requests, {@code SequentialRequests} runs them one at a time, or {@code
+ * ResponseCountdown} waits for concurrent ones.
  */
 package io.tidemark.internal.kafka.common;

@@ -45,10 +45,14 @@ import org.apache.kafka.common.requests.LeaveGroupResponse;
 import org.apache.kafka.common.requests.SyncGroupRequest;
 import org.apache.kafka.common.requests.SyncGroupResponse;
 
-/** Translates Kafka's classic protocol: consumers, Kafka Connect and Kafka Streams use it. */
+/**
+ * Handles JoinGroup, SyncGroup, Heartbeat and LeaveGroup, the requests of Kafka's classic group
+ * rebalance protocol, which consumers, Kafka Connect and Kafka Streams use. It translates them for
+ * the group coordinator on this node, and keeps no state of its own.
+ */
 public final class ClassicMembershipRequests {
   /** A member that has waited so long for the others is asked to send its request again. */
-  private static final Duration REBALANCE = Duration.ofMinutes(30);
+  private static final Duration REBALANCE_TIMEOUT = Duration.ofMinutes(30);
 
   private final GroupCoordinatorGateway groups;
 
@@ -93,7 +97,7 @@ public final class ClassicMembershipRequests {
     groups.ask(
         client.caller(),
         new JoinGroup(data.groupId(), isNew, data.protocolType(), member),
-        REBALANCE,
+        REBALANCE_TIMEOUT,
         reply);
   }
 
@@ -131,7 +135,7 @@ public final class ClassicMembershipRequests {
     groups.ask(
         caller,
         new SyncGroup(data.groupId(), data.memberId(), data.generationId(), assignments),
-        REBALANCE,
+        REBALANCE_TIMEOUT,
         result -> {
           var response =
               new SyncGroupResponseData()
@@ -165,8 +169,8 @@ public final class ClassicMembershipRequests {
   }
 
   public CompletableFuture<AbstractResponse> leave(LeaveGroupRequest request, Caller caller) {
-    List<MemberResponse> left = new ArrayList<>();
-    List<Errors> ofGroup = new ArrayList<>(List.of(Errors.NONE));
+    List<MemberResponse> memberResponses = new ArrayList<>();
+    List<Errors> groupError = new ArrayList<>(List.of(Errors.NONE));
     SequentialRequests steps = new SequentialRequests();
     for (MemberIdentity member : request.members()) {
       String id = ClassicMemberIds.orInstance(member.memberId(), member.groupInstanceId());
@@ -175,15 +179,16 @@ public final class ClassicMembershipRequests {
           done -> {
             switch (done.error()) {
               case NONE, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID ->
-                  left.add(
+                  memberResponses.add(
                       new MemberResponse()
                           .setMemberId(member.memberId())
                           .setGroupInstanceId(member.groupInstanceId())
                           .setErrorCode(GroupCoordinatorGateway.codeOf(done)));
-              default -> ofGroup.set(0, Errors.forCode(GroupCoordinatorGateway.codeOf(done)));
+              default -> groupError.set(0, Errors.forCode(GroupCoordinatorGateway.codeOf(done)));
             }
           });
     }
-    return steps.then(() -> new LeaveGroupResponse(left, ofGroup.get(0), 0, request.version()));
+    return steps.then(
+        () -> new LeaveGroupResponse(memberResponses, groupError.get(0), 0, request.version()));
   }
 }

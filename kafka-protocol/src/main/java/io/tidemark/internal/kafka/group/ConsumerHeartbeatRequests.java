@@ -30,15 +30,22 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
 
-/** Translates the heartbeats of consumers with {@code group.protocol=consumer} (KIP-848). */
+/**
+ * Handles ConsumerGroupHeartbeat, with which Kafka consumers that use {@code
+ * group.protocol=consumer} (KIP-848) join a group and receive their partitions.
+ *
+ * <p>The group coordinator on this node computes the assignments. If a consumer subscribes with a
+ * regular expression, this class matches it against the topics that the consumer may describe, and
+ * passes the result to the coordinator.
+ */
 public final class ConsumerHeartbeatRequests {
-  /** In this protocol the brokers decide the session, which is Kafka's default here. */
+  /** In this protocol the broker chooses the session timeout. This is Kafka's default. */
   private static final int SESSION_TIMEOUT_MS = 45_000;
 
   /** As for native members. A member learns of a new assignment only by its heartbeat. */
   private static final int HEARTBEAT_INTERVAL_MS = 1_000;
 
-  /** While partitions are on their way from one member to another. */
+  /** A shorter heartbeat interval, used while partitions move between members. */
   private static final int SETTLING_INTERVAL_MS = 200;
 
   private final BrokerApi broker;
@@ -76,7 +83,7 @@ public final class ConsumerHeartbeatRequests {
     groups.ask(caller, heartbeat, result -> answered(heartbeat, result, caller, answer));
   }
 
-  /** Null when they have not changed. */
+  /** Returns the partitions that the member owns, or null if they are unchanged. */
   private List<PartitionId> owned(ConsumerGroupHeartbeatRequestData data) {
     if (data.topicPartitions() == null) {
       return null;

@@ -46,8 +46,10 @@ import org.apache.kafka.common.requests.DescribeGroupsRequest;
 import org.apache.kafka.common.requests.DescribeGroupsResponse;
 
 /**
- * Describes groups in both of Kafka's forms. The classic form shows every group, and that of
- * KIP-848 only groups with its consumers.
+ * Handles the two Kafka requests that describe a consumer group's members and assignments, using
+ * data from the group coordinator on this node. DescribeGroups works for every group, including
+ * groups of Tidemark's own consumers. ConsumerGroupDescribe works only for groups that use {@code
+ * group.protocol=consumer} (KIP-848); for other groups, clients fall back to DescribeGroups.
  */
 public final class DescribeGroupsRequests {
   /** Before this version, an unknown group is no error (KIP-1043). */
@@ -69,8 +71,8 @@ public final class DescribeGroupsRequests {
 
   /** The state as Kafka names it for a group of this type. */
   static String nameOf(GroupState state, int consumerEpoch) {
-    boolean moves = state != GroupState.STABLE && state != GroupState.EMPTY;
-    return consumerEpoch > 0 && moves
+    boolean isRebalancing = state != GroupState.STABLE && state != GroupState.EMPTY;
+    return consumerEpoch > 0 && isRebalancing
         ? org.apache.kafka.common.GroupState.RECONCILING.toString()
         : org.apache.kafka.common.GroupState.valueOf(state.name()).toString();
   }
@@ -108,8 +110,10 @@ public final class DescribeGroupsRequests {
               .setGroupInstanceId(member.instanceId())
               .setClientId(member.clientId())
               .setClientHost(member.clientHost());
-      ClassicMembership.Assigned own = classic.get(member.memberId());
-      described.members().add(own == null ? encode(each, member) : copy(each, own, group));
+      ClassicMembership.Assigned classicMember = classic.get(member.memberId());
+      described
+          .members()
+          .add(classicMember == null ? encode(each, member) : copy(each, classicMember, group));
     }
     return described
         .setGroupState(nameOf(group.state(), 0))
@@ -118,11 +122,17 @@ public final class DescribeGroupsRequests {
   }
 
   private static DescribedGroupMember copy(
-      DescribedGroupMember described, ClassicMembership.Assigned own, GroupDescribed group) {
+      DescribedGroupMember described,
+      ClassicMembership.Assigned classicMember,
+      GroupDescribed group) {
     return described
         .setMemberMetadata(
-            own.member().metadata(group.protocol()).map(ByteBuffer::array).orElse(new byte[0]))
-        .setMemberAssignment(own.assignment().array());
+            classicMember
+                .member()
+                .metadata(group.protocol())
+                .map(ByteBuffer::array)
+                .orElse(new byte[0]))
+        .setMemberAssignment(classicMember.assignment().array());
   }
 
   private static DescribedGroupMember encode(DescribedGroupMember described, Member member) {

@@ -27,8 +27,9 @@ import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
 import org.apache.kafka.common.requests.FindCoordinatorResponse;
 
 /**
- * Which broker coordinates a group or a transactional id: the leader of its partition of the
- * internal topic.
+ * Handles Kafka's FindCoordinator request, which asks which node coordinates a consumer group or a
+ * transactional ID. As in Kafka, the ID is hashed to a partition of an internal topic, and that
+ * partition's leader is the coordinator. The first request triggers the creation of the topic.
  */
 public final class FindCoordinatorRequests {
   private final BrokerApi broker;
@@ -65,7 +66,7 @@ public final class FindCoordinatorRequests {
           caller,
           RequiredPermission.group(Operation.DESCRIBE, key),
           TopicName.GROUPS,
-          all -> GroupRequestRules.partitionOf(key, all));
+          partitionCount -> GroupRequestRules.partitionOf(key, partitionCount));
     }
     if (type != CoordinatorType.TRANSACTION.id()) {
       return failed(

@@ -42,7 +42,10 @@ import org.apache.kafka.common.requests.ListGroupsResponse;
 import org.apache.kafka.common.requests.OffsetDeleteRequest;
 import org.apache.kafka.common.requests.OffsetDeleteResponse;
 
-/** Lists and deletes groups, and deletes their offsets. */
+/**
+ * Handles Kafka's ListGroups, DeleteGroups and OffsetDelete admin requests by translating them for
+ * the consumer group coordinators on this node.
+ */
 public final class GroupAdminRequests {
   private final int brokerId;
   private final BrokerApi broker;
@@ -144,19 +147,21 @@ public final class GroupAdminRequests {
     SequentialRequests steps = new SequentialRequests();
     TopicResolver topics = new TopicResolver(broker.image());
     for (OffsetDeleteRequestTopic topic : request.data().topics()) {
-      var answered = new OffsetDeleteResponseTopic().setName(topic.name());
-      response.topics().add(answered);
+      var topicResponse = new OffsetDeleteResponseTopic().setName(topic.name());
+      response.topics().add(topicResponse);
       Map<PartitionId, OffsetDeleteResponsePartition> known = new HashMap<>();
       for (OffsetDeleteRequestPartition each : topic.partitions()) {
         var partition =
             new OffsetDeleteResponsePartition()
                 .setPartitionIndex(each.partitionIndex())
                 .setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
-        answered.partitions().add(partition);
+        topicResponse.partitions().add(partition);
         Optional.ofNullable(topics.partition(topic.name(), Uuid.ZERO_UUID, each.partitionIndex()))
             .ifPresent(id -> known.put(id, partition));
       }
-      // Each request makes the coordinator read all subscriptions. One shows the group's errors.
+      // Skip topics without known partitions, because each request makes the coordinator read all
+      // subscriptions. The first topic is always sent, so that errors of the whole group are
+      // reported.
       if (known.isEmpty() && response.topics().size() > 1) {
         continue;
       }

@@ -38,7 +38,11 @@ import org.apache.kafka.common.requests.OffsetCommitResponse;
 import org.apache.kafka.common.requests.OffsetFetchRequest;
 import org.apache.kafka.common.requests.OffsetFetchResponse;
 
-/** Commits the offsets of groups, and tells them. */
+/**
+ * Handles Kafka's OffsetCommit and OffsetFetch requests, with which consumers save and load their
+ * positions. It resolves the topics, and leaves storing the offsets to the group coordinator on
+ * this node.
+ */
 public final class GroupOffsetRequests {
   /** As in Kafka's {@code offset.metadata.max.bytes}. */
   static final int MAX_METADATA_LENGTH = 4_096;
@@ -62,13 +66,13 @@ public final class GroupOffsetRequests {
     List<OffsetCommitResponsePartition> known = new ArrayList<>();
     TopicResolver topics = new TopicResolver(broker.image());
     for (OffsetCommitRequestTopic topic : data.topics()) {
-      OffsetCommitResponseTopic answered =
+      OffsetCommitResponseTopic topicResponse =
           new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
-      response.topics().add(answered);
+      response.topics().add(topicResponse);
       for (OffsetCommitRequestPartition each : topic.partitions()) {
         OffsetCommitResponsePartition partition =
             new OffsetCommitResponsePartition().setPartitionIndex(each.partitionIndex());
-        answered.partitions().add(partition);
+        topicResponse.partitions().add(partition);
         PartitionId id = topics.partition(topic.name(), topic.topicId(), each.partitionIndex());
         String metadata = each.committedMetadata() == null ? "" : each.committedMetadata();
         if (id == null) {
@@ -117,7 +121,7 @@ public final class GroupOffsetRequests {
             if (offsets instanceof OffsetsFetched fetched) {
               put(group, fetched.offsets(), response);
               if (request.requireStable()) {
-                hide(new HashSet<>(fetched.unstable()), response);
+                markUnstable(new HashSet<>(fetched.unstable()), response);
               }
             } else {
               response.setErrorCode(GroupCoordinatorGateway.codeOf(offsets));
@@ -155,18 +159,18 @@ public final class GroupOffsetRequests {
     }
     TopicResolver known = new TopicResolver(image);
     for (OffsetFetchRequestTopics topic : group.topics()) {
-      OffsetFetchResponseTopics answered =
+      OffsetFetchResponseTopics topicResponse =
           new OffsetFetchResponseTopics().setName(topic.name()).setTopicId(topic.topicId());
-      response.topics().add(answered);
+      response.topics().add(topicResponse);
       for (int index : topic.partitionIndexes()) {
         PartitionId id = known.partition(topic.name(), topic.topicId(), index);
-        answered.partitions().add(partition(index, byPartition.get(id)));
+        topicResponse.partitions().add(partition(index, byPartition.get(id)));
       }
     }
   }
 
   /** The client asks again for offsets that an open transaction may still change (KIP-447). */
-  private void hide(Set<PartitionId> unstable, OffsetFetchResponseGroup response) {
+  private void markUnstable(Set<PartitionId> unstable, OffsetFetchResponseGroup response) {
     TopicResolver known = new TopicResolver(broker.image());
     for (OffsetFetchResponseTopics topic : response.topics()) {
       for (OffsetFetchResponsePartitions each : topic.partitions()) {
@@ -178,7 +182,7 @@ public final class GroupOffsetRequests {
     }
   }
 
-  /** Without an offset it is −1, never an error: Kafka Streams ends at one. */
+  /** Reports a missing offset as -1. An error instead would make Kafka Streams shut down. */
   private static OffsetFetchResponsePartitions partition(int index, CommittedOffset offset) {
     OffsetFetchResponsePartitions partition =
         new OffsetFetchResponsePartitions().setPartitionIndex(index).setMetadata("");

@@ -24,7 +24,11 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
 import org.apache.kafka.common.requests.TxnOffsetCommitResponse;
 
-/** Commits a group's offsets as part of a transaction (KIP-447). */
+/**
+ * Handles Kafka's TxnOffsetCommit request, which a producer sends for {@code
+ * sendOffsetsToTransaction} (KIP-447). It passes the consumer offsets to the group coordinator on
+ * this node, where they take effect only if the transaction commits.
+ */
 public final class TxnOffsetCommitRequests {
   private static final int ABORTABLE_VERSION = 4;
 
@@ -48,9 +52,9 @@ public final class TxnOffsetCommitRequests {
     Map<CommittedOffset, TxnOffsetCommitResponsePartition> valid = new LinkedHashMap<>();
     TopicResolver topics = new TopicResolver(broker.image());
     for (var topic : request.data().topics()) {
-      var answered =
+      var topicResponse =
           new TxnOffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
-      response.topics().add(answered);
+      response.topics().add(topicResponse);
       for (var each : topic.partitions()) {
         var result =
             new TxnOffsetCommitResponsePartition().setPartitionIndex(each.partitionIndex());
@@ -67,7 +71,7 @@ public final class TxnOffsetCommitRequests {
             != null) {
           continue;
         }
-        answered.partitions().add(result);
+        topicResponse.partitions().add(result);
       }
     }
     commit(

@@ -1,7 +1,9 @@
 /**
- * The handlers of Kafka's APIs for consumer groups and their offsets. They only translate: all
- * state and all decisions are in {@code coordinator.group}. Start with {@code
- * ClassicMembershipRequests} for the classic protocol, or {@code ConsumerHeartbeatRequests} for
- * KIP-848.
+ * Handles the Kafka APIs for consumer groups and their committed offsets.
+ *
+ * <p>The handlers only translate requests and responses. All state and all decisions belong to the
+ * group coordinator in {@code coordinator.group}, which also serves Tidemark's own consumers. Start
+ * with {@code ClassicMembershipRequests} for the JoinGroup and SyncGroup protocol, or with {@code
+ * ConsumerHeartbeatRequests} for the newer protocol of KIP-848.
  */
 package io.tidemark.internal.kafka.group;

@@ -20,20 +20,26 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The work on one fetch request. It reads what is there, one partition after the other, until the
- * response is large enough (KIP-74). While there is too little, it waits until one of them has
- * more, and reads that one again. It does not wait while a partition has more than it may return.
+ * Collects the records for one Fetch request of a Kafka consumer from the replicas on this node.
  *
- * <p>Its records count against the port's memory. When that is scarce, it answers early with less.
+ * <p>It reads the partitions one at a time, so that the response stays within its total size limit
+ * (KIP-74). If they return less than {@code fetch.min.bytes}, it waits until a partition has new
+ * records, and reads that partition again. It responds without waiting if there is an error, or if
+ * a size limit has already cut a partition's records short. When the memory for client buffers is
+ * scarce, it responds early with fewer records.
  *
- * <p>Answers come on any thread, but one at a time: each step asks for one thing only.
+ * <p>Invariant: at most one read or wait is outstanding, so the fields need no locking, whichever
+ * thread delivers the result.
  */
 final class FetchOperation {
-  /** Whatever the client would take: a response may be in memory until it is sent. */
+  /**
+   * Overrides a higher limit of the client, because a response may stay on the heap until it is
+   * sent.
+   */
   private static final int MAX_RESPONSE_BYTES =
       (int) Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 64);
 
-  /** A socket takes this much at once. */
+  /** This size is allowed even when memory is scarce, because a socket accepts it in one write. */
   private static final int MIN_RESPONSE_BYTES = 64 << 10;
 
   private static final int MAX_WAIT_MS = 30_000;
@@ -50,16 +56,18 @@ final class FetchOperation {
   private final ClientMemoryLimiter memory;
   private final long deadline;
 
-  /** Steps that are due: an answer may come before the question has returned. */
-  private final AtomicInteger due = new AtomicInteger();
+  /**
+   * The number of pending steps. A callback can add a step while the previous one is still running.
+   */
+  private final AtomicInteger pendingSteps = new AtomicInteger();
 
   private Runnable done;
   private Runnable nextStep;
   private int next;
-  private int found;
+  private int fetchedBytes;
   private int maxBytes;
-  private int counted;
-  private boolean hasNews;
+  private int reservedBytes;
+  private boolean mustRespondNow;
 
   FetchOperation(
       BrokerApi broker,
@@ -85,11 +93,11 @@ final class FetchOperation {
   void run(boolean failed, Runnable answer) {
     done =
         () -> {
-          count(0);
+          setReservedBytes(0);
           answer.run();
         };
     fitIntoMemory();
-    hasNews = failed;
+    mustRespondNow = failed;
     if (fetches.size() == 1 && !failed) {
       // The usual case: the replica itself waits.
       next = 1;
@@ -100,14 +108,15 @@ final class FetchOperation {
   }
 
   /**
-   * Does the step on this thread, or leaves it to a caller of this method that is still at work.
+   * Runs the step now, or after the running step has returned. This prevents a stack overflow when
+   * many reads complete synchronously.
    */
   private void then(Runnable step) {
     nextStep = step;
-    if (due.getAndIncrement() == 0) {
+    if (pendingSteps.getAndIncrement() == 0) {
       do {
         nextStep.run();
-      } while (due.decrementAndGet() != 0);
+      } while (pendingSteps.decrementAndGet() != 0);
     }
   }
 
@@ -115,23 +124,26 @@ final class FetchOperation {
     return (int) Math.max(0, Duration.ofNanos(deadline - System.nanoTime()).toMillis());
   }
 
-  private void count(int bytes) {
-    memory.addGathered(bytes - counted);
-    counted = bytes;
+  private void setReservedBytes(int bytes) {
+    memory.addGathered(bytes - reservedBytes);
+    reservedBytes = bytes;
   }
 
   private void fitIntoMemory() {
     long room = memory.roomForAnswers();
     maxBytes = (int) Math.min(maxBytes, Math.max(MIN_RESPONSE_BYTES, room));
-    hasNews |= found > 0 && room <= 0;
+    mustRespondNow |= fetchedBytes > 0 && room <= 0;
   }
 
   private void readNext() {
     fitIntoMemory();
-    if (next < fetches.size() && found < maxBytes) {
+    if (next < fetches.size() && fetchedBytes < maxBytes) {
       PartitionFetch fetch = fetches.get(next++);
       read(fetch, 0, 0, () -> then(this::readNext));
-    } else if (hasNews || found >= request.minBytes() || found >= maxBytes || leftMs() == 0) {
+    } else if (mustRespondNow
+        || fetchedBytes >= request.minBytes()
+        || fetchedBytes >= maxBytes
+        || leftMs() == 0) {
       done.run();
     } else {
       awaitMore();
@@ -165,7 +177,7 @@ final class FetchOperation {
   private void readAgain(PartitionId ready) {
     for (PartitionFetch fetch : fetches) {
       if (fetch.id().equals(ready)) {
-        found -= fetch.response().records().sizeInBytes();
+        fetchedBytes -= fetch.response().records().sizeInBytes();
         read(fetch, 0, 0, () -> then(this::readNext));
         return;
       }
@@ -177,9 +189,9 @@ final class FetchOperation {
   }
 
   private void read(PartitionFetch fetch, long from, int maxWaitMs, int minBytes, Runnable then) {
-    int largest = Math.min(maxBytes - found, fetch.asked().partitionMaxBytes());
-    // Idle consumers must not take the room of busy ones.
-    count(found + (maxWaitMs == 0 ? Math.max(0, largest) : 0));
+    int largest = Math.min(maxBytes - fetchedBytes, fetch.asked().partitionMaxBytes());
+    // A read that may wait reserves no memory, so that idle consumers cannot starve busy ones.
+    setReservedBytes(fetchedBytes + (maxWaitMs == 0 ? Math.max(0, largest) : 0));
     broker.ask(
         caller,
         new FetchRequest(
@@ -207,19 +219,19 @@ final class FetchOperation {
             return;
           }
           // Only the first batch of a response may exceed the limits.
-          boolean fits = found == 0 || fetched.sizeInBytes() <= largest;
+          boolean fits = fetchedBytes == 0 || fetched.sizeInBytes() <= largest;
           FetchResponse taken =
               fits ? fetched : fetched.withRecords(ByteBuffer.allocate(0), List.of());
           fetch.put(taken, version);
-          if (found > 0
-              && found + fetched.sizeInBytes() > maxBytes
+          if (fetchedBytes > 0
+              && fetchedBytes + fetched.sizeInBytes() > maxBytes
               && maxBytes < request.maxBytes()) {
             // Each further partition would be read in vain.
-            maxBytes = found;
+            maxBytes = fetchedBytes;
           }
-          found += taken.sizeInBytes();
-          count(found);
-          hasNews |= isNews(fetch.response()) || !fits || hasMore(fetched);
+          fetchedBytes += taken.sizeInBytes();
+          setReservedBytes(fetchedBytes);
+          mustRespondNow |= isUrgent(fetch.response()) || !fits || hasMore(fetched);
           then.run();
         });
   }
@@ -232,7 +244,10 @@ final class FetchOperation {
         : batches.get(batches.size() - 1).nextOffset();
   }
 
-  /** Batches that go from a file to the socket do not show where they end. */
+  /**
+   * Returns whether the batches must be read into memory. {@link #hasMore} needs their last offset,
+   * which a zero-copy transfer does not reveal.
+   */
   private boolean mustSeeBatches() {
     return request.minBytes() > 1 && fetches.size() > 1;
   }
@@ -250,8 +265,8 @@ final class FetchOperation {
     return batches.get(batches.size() - 1).nextOffset() < end;
   }
 
-  /** News that the client needs at once, even without records. */
-  private static boolean isNews(PartitionData response) {
+  /** Returns whether the client needs this response immediately, even without records. */
+  private static boolean isUrgent(PartitionData response) {
     return response.errorCode() != Errors.NONE.code()
         || response.preferredReadReplica() >= 0
         || response.divergingEpoch().epoch() >= 0;

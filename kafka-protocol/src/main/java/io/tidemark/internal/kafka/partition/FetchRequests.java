@@ -21,8 +21,10 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.FetchRequest;
 
 /**
- * Reads for consumers, without fetch sessions (KIP-227): session id 0 tells them to name all of
- * their partitions each time.
+ * Handles the Fetch requests of Kafka consumers. It resolves the requested partitions, and starts a
+ * {@link FetchOperation} to read them. Incremental fetch sessions (KIP-227) are not supported:
+ * every response has session ID 0, which tells the consumer to list all its partitions in each
+ * request.
  */
 public final class FetchRequests {
 
@@ -55,12 +57,12 @@ public final class FetchRequests {
     boolean failed = false;
     TopicResolver topics = new TopicResolver(broker.image());
     for (FetchTopic topic : data.topics()) {
-      FetchableTopicResponse answered =
+      FetchableTopicResponse topicResponse =
           new FetchableTopicResponse().setTopic(topic.topic()).setTopicId(topic.topicId());
-      response.responses().add(answered);
+      response.responses().add(topicResponse);
       for (FetchPartition each : topic.partitions()) {
         PartitionData partition = empty(each.partition());
-        answered.partitions().add(partition);
+        topicResponse.partitions().add(partition);
         PartitionId id = topics.partition(topic.topic(), topic.topicId(), each.partition());
         if (id == null) {
           partition.setErrorCode(TopicResolver.unknown(topic.topic()).code());
@@ -79,12 +81,14 @@ public final class FetchRequests {
         response.responses().stream()
             .flatMap(topic -> topic.partitions().stream())
             .map(it -> it.currentLeader().leaderId());
-    for (RegisteredBroker it : TopicResolver.reachable(broker.image(), ids)) {
+    for (RegisteredBroker leader : TopicResolver.reachable(broker.image(), ids)) {
       var address =
-          new FetchResponseData.NodeEndpoint().setNodeId(it.id()).setRack(TopicResolver.rackOf(it));
+          new FetchResponseData.NodeEndpoint()
+              .setNodeId(leader.id())
+              .setRack(TopicResolver.rackOf(leader));
       response
           .nodeEndpoints()
-          .add(address.setHost(TopicResolver.hostOf(it)).setPort(TopicResolver.portOf(it)));
+          .add(address.setHost(TopicResolver.hostOf(leader)).setPort(TopicResolver.portOf(leader)));
     }
   }
 

@@ -7,7 +7,10 @@ import org.apache.kafka.common.network.TransferableChannel;
 import org.apache.kafka.common.record.internal.DefaultRecordsSend;
 import org.apache.kafka.common.record.internal.TransferableRecords;
 
-/** Records that go from their files to the socket. */
+/**
+ * Presents byte ranges of log files as the records of a Kafka Fetch response, so that they can be
+ * transferred to the socket without being copied to the heap.
+ */
 record FileRegionRecords(List<FileRegion> regions) implements TransferableRecords {
   @Override
   public int sizeInBytes() {

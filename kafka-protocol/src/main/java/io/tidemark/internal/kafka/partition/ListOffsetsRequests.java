@@ -20,7 +20,11 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.requests.ListOffsetsResponse;
 
-/** Where partitions begin and end, and which offset belongs to a time. */
+/**
+ * Handles Kafka's ListOffsets request, which asks for a partition's earliest or latest offset, or
+ * for the offset at a timestamp. It queries the replica of each partition on this node, and
+ * combines the results.
+ */
 public final class ListOffsetsRequests {
   /** From this one on, clients learn the leader epoch of an offset (KIP-320). */
   private static final int EPOCH_VERSION = 4;
@@ -38,18 +42,18 @@ public final class ListOffsetsRequests {
         new ResponseCountdown(partitions, () -> answer.accept(new ListOffsetsResponse(response)));
     TopicResolver topics = new TopicResolver(broker.image());
     for (ListOffsetsTopic topic : request.topics()) {
-      ListOffsetsTopicResponse answered = new ListOffsetsTopicResponse().setName(topic.name());
-      response.topics().add(answered);
+      ListOffsetsTopicResponse topicResponse = new ListOffsetsTopicResponse().setName(topic.name());
+      response.topics().add(topicResponse);
       for (ListOffsetsPartition each : topic.partitions()) {
         ListOffsetsPartitionResponse partition =
             new ListOffsetsPartitionResponse().setPartitionIndex(each.partitionIndex());
-        answered.partitions().add(partition);
+        topicResponse.partitions().add(partition);
         PartitionId id = topics.partition(topic.name(), null, each.partitionIndex());
         Position position = positionOf(each.timestamp());
         if (request
             .duplicatePartitions()
             .contains(new TopicPartition(topic.name(), each.partitionIndex()))) {
-          // As in Kafka. Each of them could search the disk.
+          // Kafka rejects duplicate partitions, too. Each duplicate could cause a search on disk.
           partition.setErrorCode(Errors.INVALID_REQUEST.code());
           answers.answered();
         } else if (id == null || position == null) {
@@ -90,7 +94,9 @@ public final class ListOffsetsRequests {
     }
   }
 
-  /** Null for the positions that tell how far uploads have come. */
+  /**
+   * Returns null for unsupported queries, such as those for the upload progress of tiered storage.
+   */
   private static Position positionOf(long timestamp) {
     if (timestamp >= 0 || timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
       return Position.AT_TIME;

@@ -8,7 +8,12 @@ import io.tidemark.internal.security.Caller;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Finds the record with the highest timestamp (KIP-734), by a binary search over the times. */
+/**
+ * Finds the record with the highest timestamp in a partition, for a Kafka ListOffsets request with
+ * {@code MAX_TIMESTAMP} (KIP-734). Timestamps need not increase with offsets, and a replica can
+ * only look up the first record at or after a given time. This class therefore repeats that lookup
+ * in a binary search over time.
+ */
 record MaxTimestampSearch(
     BrokerApi broker,
     Caller caller,

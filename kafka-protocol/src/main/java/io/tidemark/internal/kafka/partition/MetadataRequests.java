@@ -35,7 +35,12 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.MetadataResponse;
 
-/** Which brokers and topics there are, and who leads which partition. */
+/**
+ * Handles Kafka's Metadata request, with which clients discover the brokers, topics and partition
+ * leaders. It answers from this node's copy of the cluster metadata. If automatic topic creation is
+ * enabled, it asks the controller to create a missing topic, and returns an error that makes the
+ * client retry.
+ */
 public final class MetadataRequests {
 
   private final RateLimitedLogger faults =
@@ -56,7 +61,7 @@ public final class MetadataRequests {
     response.setClusterId(String.valueOf(image.clusterId()));
     TopicResolver.reachable(image, image.brokers().keySet().stream())
         .forEach(it -> response.brokers().add(describe(it)));
-    // Any broker passes on what is meant for the controller.
+    // This node names itself as the controller, because every node forwards admin requests.
     response.setControllerId(brokerId);
     if (request.isAllTopics()) {
       image.topicsByName().values().stream()
@@ -173,6 +178,8 @@ public final class MetadataRequests {
     if (TopicName.problemOf(asked.name()) != null) {
       return topic.setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code());
     }
+    // The topic may still be restored from a backup, so let the client retry instead of creating
+    // it.
     if (image.backups().isClosed()) {
       return topic.setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
     }

@@ -18,7 +18,11 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetFo
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.OffsetsForLeaderEpochResponse;
 
-/** Where a leader epoch ends: consumers find out so whether a log was truncated (KIP-320). */
+/**
+ * Handles Kafka's OffsetForLeaderEpoch request, which returns the offset at which a leader epoch
+ * ended. After a leader change, a consumer compares that offset with its own position to detect
+ * whether records that it has read were truncated (KIP-320).
+ */
 public final class OffsetsForLeaderEpochRequests {
   private final BrokerApi broker;
 
@@ -64,8 +68,9 @@ public final class OffsetsForLeaderEpochRequests {
   }
 
   /**
-   * A replaced leader may report a truncation that never happened. It answers "latest offset" only
-   * while it still leads.
+   * Confirms the replica's leadership first, because a deposed leader could report a truncation
+   * that never happened. A request for the latest offset serves as the check, since only a current
+   * leader answers it.
    */
   private void askConfirmedLeader(
       Caller caller,

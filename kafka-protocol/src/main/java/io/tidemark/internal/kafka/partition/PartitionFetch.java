@@ -13,13 +13,14 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
- * One partition's part of a request.
+ * Pairs one partition's entry in a Kafka Fetch request with its entry in the response, which {@link
+ * FetchOperation} fills in with the result from the replica.
  *
- * @param response what becomes of it
+ * @param response the mutable entry of the response
  */
 record PartitionFetch(PartitionId id, FetchPartition asked, PartitionData response) {
 
-  /** From this one on, clients hear of the leader and of truncated logs (KIP-595). */
+  /** The first Fetch version that reports the current leader and diverging epochs (KIP-595). */
   private static final int LEADER_VERSION = 12;
 
   /** Puts what a replica has answered into the response. */
@@ -32,10 +33,10 @@ record PartitionFetch(PartitionId id, FetchPartition asked, PartitionData respon
         .setAbortedTransactions(
             fetched.abortedTransactions().stream()
                 .map(
-                    it ->
+                    aborted ->
                         new FetchResponseData.AbortedTransaction()
-                            .setProducerId(it.producerId())
-                            .setFirstOffset(it.firstOffset()))
+                            .setProducerId(aborted.producerId())
+                            .setFirstOffset(aborted.firstOffset()))
                 .toList())
         .setPreferredReadReplica(fetched.preferredReadReplica())
         .setRecords(

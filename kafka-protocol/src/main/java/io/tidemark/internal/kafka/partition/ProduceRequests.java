@@ -37,27 +37,38 @@ import org.apache.kafka.common.requests.ProduceRequest;
 import org.slf4j.Logger;
 
 /**
- * Passes produced batches to the leaders of their partitions without a copy. The leader checks them
- * like those of native clients.
+ * Handles the Produce requests of Kafka clients. It passes each record batch, without copying it,
+ * to the partition's leader on this node, and combines the results into one response. The leader
+ * validates the batches just as it does for Tidemark's own producers.
+ *
+ * <p>With {@code acks=0}, the client never sees an error. This class therefore retries when the
+ * leader is overloaded, and closes the connection after other errors, which makes the client
+ * refresh its metadata.
  */
 public final class ProduceRequests {
   private static final Logger LOG = EscapingLogger.of(ProduceRequests.class);
 
-  /** From this one on, clients learn of the leader (KIP-951). */
+  /** The first Produce version whose errors name the current leader (KIP-951). */
   private static final int LEADER_VERSION = 10;
 
   private static final int ABORTABLE_VERSION = 11;
 
-  /** From this one on, the leader adds its partition to the transaction (KIP-890). */
+  /**
+   * The first Produce version in which the leader adds its partition to the transaction (KIP-890).
+   */
   private static final int BROKER_ADDS_VERSION = 12;
 
-  /** One request may decompress to so many bytes, and so many times its own size. */
+  /**
+   * Protects against decompression bombs: a request may expand to this size plus {@link #MAX_RATIO}
+   * times the size of its batches.
+   */
   private static final long DECOMPRESSED_BYTES = 4 << 20;
 
   private static final long MAX_RATIO = 64;
 
   /**
-   * With acks=0, such a batch stays in flight until it is written, which leaves room for others.
+   * With acks=0, a batch of at least this size stays in flight until it is written, so that one
+   * producer cannot fill the leader's queue.
    */
   private static final int PACED_BYTES = 256 << 10;
 
@@ -65,9 +76,9 @@ public final class ProduceRequests {
   private static final long LONGEST_PAUSE_MS = 500;
 
   private static final int HEADER_BYTES = 61;
-  private static final int ATTRIBUTES = 21;
-  private static final int PRODUCER_ID = 43;
-  private static final int PRODUCER_EPOCH = 51;
+  private static final int ATTRIBUTES_POSITION = 21;
+  private static final int PRODUCER_ID_POSITION = 43;
+  private static final int PRODUCER_EPOCH_POSITION = 51;
   private static final int TRANSACTIONAL = 0x10;
 
   private final BrokerApi broker;
@@ -94,14 +105,14 @@ public final class ProduceRequests {
         response.responses().stream()
             .flatMap(topic -> topic.partitionResponses().stream())
             .map(it -> it.currentLeader().leaderId());
-    for (RegisteredBroker it : TopicResolver.reachable(broker.image(), ids)) {
+    for (RegisteredBroker leader : TopicResolver.reachable(broker.image(), ids)) {
       var address =
           new ProduceResponseData.NodeEndpoint()
-              .setNodeId(it.id())
-              .setRack(TopicResolver.rackOf(it));
+              .setNodeId(leader.id())
+              .setRack(TopicResolver.rackOf(leader));
       response
           .nodeEndpoints()
-          .add(address.setHost(TopicResolver.hostOf(it)).setPort(TopicResolver.portOf(it)));
+          .add(address.setHost(TopicResolver.hostOf(leader)).setPort(TopicResolver.portOf(leader)));
     }
   }
 
@@ -140,12 +151,12 @@ public final class ProduceRequests {
     TopicResolver topics = new TopicResolver(image);
     List<Write> writes = new ArrayList<>();
     for (TopicProduceData topic : request.data().topicData()) {
-      TopicProduceResponse answered =
+      TopicProduceResponse topicResponse =
           new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
-      response.responses().add(answered);
+      response.responses().add(topicResponse);
       for (PartitionProduceData each : topic.partitionData()) {
         PartitionProduceResponse partition = new PartitionProduceResponse().setIndex(each.index());
-        answered.partitionResponses().add(partition);
+        topicResponse.partitionResponses().add(partition);
         PartitionId id = topics.partition(topic.name(), topic.topicId(), each.index());
         ByteBuffer batch = ((MemoryRecords) each.records()).buffer();
         Errors error = id == null ? TopicResolver.unknown(topic.name()) : refusal(request);
@@ -159,7 +170,8 @@ public final class ProduceRequests {
             + writes.stream().mapToLong(it -> MAX_RATIO * it.batch().remaining()).sum();
     for (Write write : writes) {
       if (write.error() != Errors.NONE || allowance <= 0) {
-        // After a time-out, the client sends the batch again in a request with fewer others.
+        // Batches beyond the decompression allowance get a timeout, so that the client retries them
+        // in a request with fewer batches.
         Errors error = write.error() == Errors.NONE ? Errors.REQUEST_TIMED_OUT : write.error();
         write.response().setErrorCode(error.code()).setBaseOffset(-1);
         answers.answered();
@@ -193,8 +205,8 @@ public final class ProduceRequests {
   }
 
   /**
-   * A client with acks=0 cannot repeat what a full leader has refused, so the port does. That ends
-   * with the leadership at the latest.
+   * Sends a batch to its leader. With acks=0, it retries with backoff while the leader is
+   * overloaded, at most until this node loses the leadership.
    *
    * @param pauseMs before the next attempt; 0 for none
    * @return the decompressed bytes
@@ -239,13 +251,13 @@ public final class ProduceRequests {
     if (id == null
         || id.isEmpty()
         || batch.remaining() < HEADER_BYTES
-        || (batch.getShort(at + ATTRIBUTES) & TRANSACTIONAL) == 0) {
+        || (batch.getShort(at + ATTRIBUTES_POSITION) & TRANSACTIONAL) == 0) {
       return null;
     }
     return new TransactionalProducer(
         id,
-        batch.getLong(at + PRODUCER_ID),
-        batch.getShort(at + PRODUCER_EPOCH),
+        batch.getLong(at + PRODUCER_ID_POSITION),
+        batch.getShort(at + PRODUCER_EPOCH_POSITION),
         request.version() < BROKER_ADDS_VERSION);
   }
 

@@ -11,7 +11,9 @@ import java.util.List;
 import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
 
 /**
- * Names the invalid records of a rejected batch, so that a client can resend the others (KIP-467).
+ * Finds the records without a key in a batch that a compacted topic has rejected. The Produce
+ * response lists their indexes (KIP-467), so that the Kafka client can tell the invalid records
+ * from those that it may send again.
  */
 final class RecordErrors {
   /** A small compressed batch can have many records. */

@@ -36,7 +36,12 @@ import org.apache.kafka.common.requests.WriteTxnMarkersRequest;
 import org.apache.kafka.common.requests.WriteTxnMarkersRequest.TxnMarkerEntry;
 import org.apache.kafka.common.requests.WriteTxnMarkersResponse;
 
-/** Lets an operator find and abort a transaction that its coordinator does not know (KIP-664). */
+/**
+ * Handles DescribeProducers and WriteTxnMarkers, with which {@code kafka-transactions} finds and
+ * aborts hanging transactions (KIP-664). A transaction hangs if it is open in a partition's log but
+ * unknown to its coordinator. It then never times out, and blocks {@code read_committed} consumers
+ * until an operator aborts it.
+ */
 public final class HangingTransactionRequests {
   private final BrokerApi broker;
 
@@ -53,11 +58,11 @@ public final class HangingTransactionRequests {
             () -> answer.accept(new DescribeProducersResponse(response)));
     TopicResolver topics = new TopicResolver(broker.image());
     for (var topic : request.data().topics()) {
-      TopicResponse answered = new TopicResponse().setName(topic.name());
-      response.topics().add(answered);
+      TopicResponse topicResponse = new TopicResponse().setName(topic.name());
+      response.topics().add(topicResponse);
       for (int index : topic.partitionIndexes()) {
         PartitionResponse result = new PartitionResponse().setPartitionIndex(index);
-        answered.partitions().add(result);
+        topicResponse.partitions().add(result);
         PartitionId id = topics.partition(topic.name(), Uuid.ZERO_UUID, index);
         if (id == null) {
           result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());

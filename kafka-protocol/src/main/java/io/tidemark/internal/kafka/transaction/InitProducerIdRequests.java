@@ -18,7 +18,12 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.InitProducerIdRequest;
 import org.apache.kafka.common.requests.InitProducerIdResponse;
 
-/** Gives idempotent and transactional producers their ids. */
+/**
+ * Handles Kafka's InitProducerId request, which a producer sends at startup to obtain its producer
+ * ID and epoch. An idempotent producer gets a new ID from the controller. A transactional producer
+ * is passed to its transaction coordinator, which also fences earlier producers with the same
+ * transactional ID.
+ */
 public final class InitProducerIdRequests {
   private static final int FENCED_VERSION = 4;
 
@@ -60,7 +65,8 @@ public final class InitProducerIdRequests {
     var producer =
         new TransactionalProducer(
             data.transactionalId(), data.producerId(), data.producerEpoch(), false);
-    // Kafka's request does not identify the instance, so a repetition takes over once more.
+    // Kafka's request does not identify the producer instance, so a retry counts as a new instance
+    // and fences the previous attempt.
     var init =
         new InitProducer(
             producer,

@@ -37,7 +37,11 @@ import org.apache.kafka.common.requests.DescribeTransactionsResponse;
 import org.apache.kafka.common.requests.ListTransactionsRequest;
 import org.apache.kafka.common.requests.ListTransactionsResponse;
 
-/** Lists and describes the transactions that this broker coordinates (KIP-664). */
+/**
+ * Handles Kafka's ListTransactions and DescribeTransactions admin requests (KIP-664) by querying
+ * the transaction coordinators on this node. The results include only the transactional IDs and
+ * topics that the client may describe.
+ */
 public final class TransactionListingRequests {
   private final int brokerId;
   private final BrokerApi broker;
@@ -102,10 +106,11 @@ public final class TransactionListingRequests {
     Predicate<Description> predicate;
     try {
       Predicate<Description> visible =
-          it ->
+          transaction ->
               broker.allows(
                   caller,
-                  RequiredPermission.transactionalId(Operation.DESCRIBE, it.transactionalId()));
+                  RequiredPermission.transactionalId(
+                      Operation.DESCRIBE, transaction.transactionalId()));
       predicate = visible.and(filterOf(request.data()));
     } catch (InvalidRegularExpression e) {
       answer.accept(request.getErrorResponse(e));
@@ -125,7 +130,7 @@ public final class TransactionListingRequests {
       coordinators.ask(
           Caller.APPLICATION,
           new ListTransactions(partition),
-          // A client's pattern over many ids must not take the thread of all clients.
+          // Matching a pattern against many IDs can be slow, and must not block the network thread.
           found ->
               filtering.execute(
                   () -> {
@@ -145,11 +150,11 @@ public final class TransactionListingRequests {
       described.transactions().stream()
           .filter(predicate)
           .map(
-              it ->
+              transaction ->
                   new ListTransactionsResponseData.TransactionState()
-                      .setTransactionalId(it.transactionalId())
-                      .setProducerId(it.producerId())
-                      .setTransactionState(stateOf(it)))
+                      .setTransactionalId(transaction.transactionalId())
+                      .setProducerId(transaction.producerId())
+                      .setTransactionState(stateOf(transaction)))
           .forEach(response.transactionStates()::add);
     } else {
       response.setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
@@ -174,11 +179,11 @@ public final class TransactionListingRequests {
     String pattern = asked.transactionalIdPattern();
     Predicate<String> ids =
         pattern == null || pattern.isEmpty() ? id -> true : UntrustedRegex.compile(pattern);
-    return it ->
-        (states.isEmpty() || states.contains(stateOf(it)))
-            && (producers.isEmpty() || producers.contains(it.producerId()))
-            && it.startedMs() < before
-            && ids.test(it.transactionalId());
+    return transaction ->
+        (states.isEmpty() || states.contains(stateOf(transaction)))
+            && (producers.isEmpty() || producers.contains(transaction.producerId()))
+            && transaction.startedMs() < before
+            && ids.test(transaction.transactionalId());
   }
 
   private static String stateOf(Description found) {

@@ -38,7 +38,10 @@ import org.apache.kafka.common.requests.EndTxnRequest;
 import org.apache.kafka.common.requests.EndTxnResponse;
 
 /**
- * Adds partitions to the transactions of producers from before KIP-890, and ends all transactions.
+ * Handles Kafka's AddPartitionsToTxn, AddOffsetsToTxn and EndTxn requests by translating them for
+ * the transaction coordinator on this node. Every transactional producer sends EndTxn to commit or
+ * abort. Only older producers send the other two, because since KIP-890 the broker adds a partition
+ * to the transaction at the first write.
  */
 public final class TransactionRequests {
   /** Later versions of AddPartitionsToTxn are for Kafka's brokers. */
@@ -65,17 +68,17 @@ public final class TransactionRequests {
     TopicResolver topics = new TopicResolver(broker.image());
     List<PartitionId> partitions = new ArrayList<>();
     List<AddPartitionsToTxnPartitionResult> valid = new ArrayList<>();
-    int asked = 0;
+    int requestedCount = 0;
     for (var topic : data.v3AndBelowTopics()) {
-      var answered = new AddPartitionsToTxnTopicResult().setName(topic.name());
-      response.resultsByTopicV3AndBelow().add(answered);
+      var topicResponse = new AddPartitionsToTxnTopicResult().setName(topic.name());
+      response.resultsByTopicV3AndBelow().add(topicResponse);
       boolean mayWrite =
           !TopicName.isInternal(topic.name())
               && broker.allows(caller, RequiredPermission.topic(Operation.WRITE, topic.name()));
       for (int index : topic.partitions()) {
-        asked++;
+        requestedCount++;
         var result = new AddPartitionsToTxnPartitionResult().setPartitionIndex(index);
-        answered.resultsByPartition().add(result);
+        topicResponse.resultsByPartition().add(result);
         PartitionId id = topics.partition(topic.name(), Uuid.ZERO_UUID, index);
         if (mayWrite && id != null) {
           partitions.add(id);
@@ -92,7 +95,7 @@ public final class TransactionRequests {
           valid.forEach(it -> it.setPartitionErrorCode(code));
           answer.accept(new AddPartitionsToTxnResponse(response));
         };
-    if (valid.size() < asked) {
+    if (valid.size() < requestedCount) {
       reply.accept(Errors.OPERATION_NOT_ATTEMPTED.code());
       return;
     }

@@ -13,11 +13,12 @@ import java.net.SocketTimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Carries one outgoing connection of a node, inside that node's process. While a direction is cut,
- * its bytes wait, as in TCP when packets are lost. So does the end of the connection.
+ * A TCP proxy for one outgoing connection of a node under test, used to simulate network
+ * partitions. While the test blocks a direction, the relay holds back both data and the closing of
+ * the connection, as happens in TCP when packets are lost.
  *
- * <p>A proxy in another process would accept connections for a dead node. Nodes detect a dead
- * process by a refused connection, so a refusal must reach them.
+ * <p>The relay runs inside the connecting node's JVM. An external proxy would accept connections on
+ * behalf of a crashed node, and so hide the refused connections by which nodes detect a crash.
  */
 final class ConnectionRelay {
   static final String ENABLED = "relay";
@@ -28,8 +29,8 @@ final class ConnectionRelay {
 
   private final InetSocketAddress target;
   private final AtomicInteger openDirections = new AtomicInteger(2);
-  private volatile Socket near;
-  private volatile Socket far;
+  private volatile Socket nodeSocket;
+  private volatile Socket targetSocket;
 
   private ConnectionRelay(InetSocketAddress target) {
     this.target = target;
@@ -51,9 +52,9 @@ final class ConnectionRelay {
     ConnectionRelay relay = new ConnectionRelay(target);
     try {
       relay.probe();
-      ServerSocket entrance = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-      start(() -> relay.run(entrance));
-      return entrance.getLocalSocketAddress();
+      ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+      start(() -> relay.run(listener));
+      return listener.getLocalSocketAddress();
     } catch (ConnectException refused) {
       return to;
     } catch (IOException e) {
@@ -61,7 +62,10 @@ final class ConnectionRelay {
     }
   }
 
-  /** Runs on the node's own thread, so it must not wait for long. */
+  /**
+   * Tries to connect, to find out whether the target refuses connections. It runs on the node's own
+   * thread, so the timeout is short.
+   */
   private void probe() throws IOException {
     if (FaultHooks.isOn(cutTo(target.getPort())) || FaultHooks.isOn(cutFrom(target.getPort()))) {
       return;
@@ -69,7 +73,7 @@ final class ConnectionRelay {
     Socket socket = new Socket();
     try {
       socket.connect(target, PROBE_MILLIS);
-      far = socket;
+      targetSocket = socket;
     } catch (SocketTimeoutException e) {
       close(socket);
     } catch (IOException e) {
@@ -78,29 +82,29 @@ final class ConnectionRelay {
     }
   }
 
-  private void run(ServerSocket entrance) {
+  private void run(ServerSocket listener) {
     String outward = cutTo(target.getPort());
     String inward = cutFrom(target.getPort());
-    try (entrance) {
-      entrance.setSoTimeout(ACCEPT_MILLIS);
-      near = entrance.accept();
-      if (far == null) {
+    try (listener) {
+      listener.setSoTimeout(ACCEPT_MILLIS);
+      nodeSocket = listener.accept();
+      if (targetSocket == null) {
         // TCP's handshake needs both directions.
         FaultHooks.awaitEnd(outward);
         FaultHooks.awaitEnd(inward);
-        far = new Socket(target.getAddress(), target.getPort());
+        targetSocket = new Socket(target.getAddress(), target.getPort());
       }
-      near.setTcpNoDelay(true);
-      far.setTcpNoDelay(true);
+      nodeSocket.setTcpNoDelay(true);
+      targetSocket.setTcpNoDelay(true);
     } catch (IOException e) {
       closeBoth();
       return;
     }
-    start(() -> carry(far, near, inward));
-    carry(near, far, outward);
+    start(() -> forward(targetSocket, nodeSocket, inward));
+    forward(nodeSocket, targetSocket, outward);
   }
 
-  private void carry(Socket from, Socket to, String cut) {
+  private void forward(Socket from, Socket to, String cut) {
     byte[] buffer = new byte[BUFFER_BYTES];
     try {
       for (int bytes; (bytes = from.getInputStream().read(buffer)) >= 0; ) {
@@ -119,8 +123,8 @@ final class ConnectionRelay {
   }
 
   private void closeBoth() {
-    close(near);
-    close(far);
+    close(nodeSocket);
+    close(targetSocket);
   }
 
   private static void close(Closeable socket) {

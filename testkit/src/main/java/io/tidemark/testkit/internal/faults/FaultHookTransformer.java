@@ -20,9 +20,10 @@ import org.objectweb.asm.Handle;
 import org.objectweb.asm.MethodVisitor;
 
 /**
- * Applies each {@link InterceptedMethod}. The JDK's clock is native, so this also redirects the
- * calls of {@code System.currentTimeMillis} and {@code Instant.now} in all classes outside of the
- * JDK.
+ * Rewrites bytecode in the JVM of a node under test, so that each {@link InterceptedMethod} calls
+ * {@link FaultHooks}, where faults are injected. The system clock is native and cannot be
+ * rewritten. To simulate clock jumps, this class instead redirects the calls of {@code
+ * System.currentTimeMillis} and {@code Instant.now} in application and library classes.
  */
 final class FaultHookTransformer implements ClassFileTransformer {
   private static final int VERSION_POSITION = 6;
@@ -31,8 +32,8 @@ final class FaultHookTransformer implements ClassFileTransformer {
   private final Set<InterceptedMethod> applied = ConcurrentHashMap.newKeySet();
 
   private FaultHookTransformer() {
-    for (InterceptedMethod each : InterceptedMethod.values()) {
-      owners.add(each.owner());
+    for (InterceptedMethod method : InterceptedMethod.values()) {
+      owners.add(method.owner());
     }
   }
 
@@ -41,17 +42,17 @@ final class FaultHookTransformer implements ClassFileTransformer {
    */
   static void install(Instrumentation jvm)
       throws ClassNotFoundException, UnmodifiableClassException {
-    FaultHookTransformer interceptor = new FaultHookTransformer();
+    FaultHookTransformer transformer = new FaultHookTransformer();
     Set<Class<?>> classes = new HashSet<>();
-    for (String owner : interceptor.owners) {
+    for (String owner : transformer.owners) {
       classes.add(
           Class.forName(
               owner.replace('/', '.'), false, FaultHookTransformer.class.getClassLoader()));
     }
-    jvm.addTransformer(interceptor, true);
+    jvm.addTransformer(transformer, true);
     jvm.retransformClasses(classes.toArray(new Class<?>[0]));
     Set<InterceptedMethod> missing = EnumSet.allOf(InterceptedMethod.class);
-    missing.removeAll(interceptor.applied);
+    missing.removeAll(transformer.applied);
     if (!missing.isEmpty()) {
       throw new IllegalStateException(
           "cannot intercept %s in Java %s; use Java 17, or adapt the class Interception"
@@ -85,10 +86,10 @@ final class FaultHookTransformer implements ClassFileTransformer {
           public MethodVisitor visitMethod(
               int access, String name, String descriptor, String signature, String[] exceptions) {
             MethodVisitor code = super.visitMethod(access, name, descriptor, signature, exceptions);
-            for (InterceptedMethod each : InterceptedMethod.values()) {
-              if (each.matches(className, name.concat(descriptor))) {
-                applied.add(each);
-                code = each.applyTo(code);
+            for (InterceptedMethod method : InterceptedMethod.values()) {
+              if (method.matches(className, name.concat(descriptor))) {
+                applied.add(method);
+                code = method.applyTo(code);
               }
             }
             return shiftsClock ? new ClockCalls(code) : code;
@@ -115,10 +116,15 @@ final class FaultHookTransformer implements ClassFileTransformer {
     public void visitInvokeDynamicInsn(
         String name, String descriptor, Handle bootstrap, Object... arguments) {
       for (int i = 0; i < arguments.length; i++) {
-        if (arguments[i] instanceof Handle it
-            && isClock(it.getOwner(), it.getName(), it.getDesc())) {
+        if (arguments[i] instanceof Handle handle
+            && isClock(handle.getOwner(), handle.getName(), handle.getDesc())) {
           arguments[i] =
-              new Handle(it.getTag(), InterceptedMethod.HOOKS, it.getName(), it.getDesc(), false);
+              new Handle(
+                  handle.getTag(),
+                  InterceptedMethod.HOOKS,
+                  handle.getName(),
+                  handle.getDesc(),
+                  false);
         }
       }
       super.visitInvokeDynamicInsn(name, descriptor, bootstrap, arguments);

@@ -11,10 +11,13 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.UnaryOperator;
 
 /**
- * The methods that intercepted code calls in a node's process. They count, and apply the faults.
+ * Applies the faults that a test has requested inside a node's JVM, for example by blocking a disk
+ * write or shifting the clock. {@link FaultHookTransformer} inserts calls of these methods into the
+ * JDK and Akka. The hooks also count disk flushes and actor messages for benchmarks.
  *
- * <p>The JDK's classes call them, so the bootstrap loader loads this class. It may therefore use
- * only the JDK, has no nested classes, and is public for the rest of its package.
+ * <p>Because JDK classes call it, the bootstrap class loader loads this class on its own. It must
+ * therefore depend only on the JDK, have no nested classes, and be public even for callers in this
+ * package.
  */
 public final class FaultHooks {
   static final String FLUSH_DELAY_MS = "flush-delay-ms";

@@ -22,12 +22,19 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 
-/** The Java agent in a node's process. It follows the file that {@link NodeFaults} writes. */
+/**
+ * The Java agent that lets a test inject faults into a node running in another JVM.
+ *
+ * <p>At startup, it installs {@link FaultHookTransformer}. It then polls the file in which the
+ * test's {@link NodeFaults} lists the active faults, and passes them to {@link FaultHooks}. On
+ * request, it also reports whether the node is ready, and halts the JVM when the test's process
+ * exits.
+ */
 public final class FaultInjectionAgent {
-  /** The ID of the process with which this one ends. */
+  /** The key for the PID of the parent process, whose exit halts this JVM. */
   static final String PARENT = "parent";
 
-  /** The number of the latest request for a report. */
+  /** The key for the sequence number of the test's latest readiness query. */
   static final String QUESTION = "question";
 
   private static final String JAR = "agent.jar";
@@ -75,7 +82,7 @@ public final class FaultInjectionAgent {
     Map<String, Long> first = file == null ? Map.of() : read(file);
     Long parent = first.get(PARENT);
     if (parent != null) {
-      startThread("faults-parent", () -> endWith(parent));
+      startThread("faults-parent", () -> haltWhenParentExits(parent));
     }
     FaultHooks.setFaults(first);
     if (FaultHooks.isOn(ConnectionRelay.ENABLED)) {
@@ -83,7 +90,7 @@ public final class FaultInjectionAgent {
     }
     FaultHookTransformer.install(jvm);
     if (file != null) {
-      startThread("faults", () -> follow(file));
+      startThread("faults", () -> pollFaults(file));
     }
   }
 
@@ -94,10 +101,10 @@ public final class FaultInjectionAgent {
   }
 
   /**
-   * A dead process looks alive until somebody collects it, but its children get a new parent at
-   * once.
+   * Halts this JVM when its parent exits. It watches for a change of parent, because an exited
+   * process still looks alive until it is reaped.
    */
-  private static void endWith(long parent) {
+  private static void haltWhenParentExits(long parent) {
     ProcessHandle self = ProcessHandle.current();
     while (self.parent().filter(it -> it.pid() == parent).isPresent()) {
       LockSupport.parkNanos(10 * POLL_NANOS);
@@ -106,7 +113,7 @@ public final class FaultInjectionAgent {
     Runtime.getRuntime().halt(1);
   }
 
-  private static void follow(String file) {
+  private static void pollFaults(String file) {
     long answered = 0;
     while (true) {
       LockSupport.parkNanos(POLL_NANOS);

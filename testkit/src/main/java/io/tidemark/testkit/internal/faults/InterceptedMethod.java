@@ -10,7 +10,11 @@ import static org.objectweb.asm.Opcodes.LRETURN;
 
 import org.objectweb.asm.MethodVisitor;
 
-/** A method that calls {@link FaultHooks}, and the instructions of that call. */
+/**
+ * Lists the methods of the JDK, Akka and Tidemark that {@link FaultHookTransformer} instruments in
+ * a node under test, such as {@code FileChannel.force}. Each constant emits the bytecode that calls
+ * the matching method of {@link FaultHooks}, which injects a fault or records the call.
+ */
 enum InterceptedMethod {
   FLUSH("sun/nio/ch/FileChannelImpl", "force(") {
     @Override

@@ -15,10 +15,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The faults of one node's process. Start the process with {@link #jvmOptions}.
+ * Lets a test inject faults, such as a full disk or a network partition, into a node that runs in
+ * another JVM. This class is thread-safe.
  *
- * <p>Each method for a fault returns the action that ends it. The process follows a change within
- * about 20 ms. A fault outlasts a restart of the process. Thread-safe.
+ * <p>Start the node with {@link #jvmOptions}, which installs {@link FaultInjectionAgent}. This
+ * class writes the active faults to a file that the agent reads every 20 ms, so faults also survive
+ * a restart of the node. Each method that starts a fault returns the action that ends it.
  */
 public final class NodeFaults {
   private static final Pattern REPORT = Pattern.compile("(\\d+) (true|false)\n");
@@ -36,7 +38,10 @@ public final class NodeFaults {
     publish();
   }
 
-  /** Allows {@link #cutLink}, for two threads a connection. Call it before the process starts. */
+  /**
+   * Enables {@link #cutLink}, at the cost of two threads per connection. Call it before the process
+   * starts.
+   */
   public NodeFaults withLinks() {
     begin(List.of(ConnectionRelay.ENABLED), 1);
     return this;
@@ -92,7 +97,7 @@ public final class NodeFaults {
     return begin(List.of(FaultHooks.DISK_IS_FULL), 1);
   }
 
-  /** Each look-up of a host name takes this much longer. Numeric addresses need no look-up. */
+  /** Each lookup of a host name takes this much longer. Numeric addresses are not affected. */
   public Runnable slowDns(Duration delay) {
     return begin(List.of(FaultHooks.DNS_DELAY_MS), delay.toMillis());
   }

@@ -21,11 +21,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How an application's processes start.
+ * Describes how {@code TidemarkProcesses} launches the application under test in each node's JVM:
+ * its main class, arguments, JVM options and class path.
  *
- * @param ports the settings in which each node gets a free port
- * @param seedSystem the actor system's name if the application joins by seed nodes
- * @param release the entries before the class path of the test
+ * @param ports the names of the settings for which each node is given a free port
+ * @param seedSystem the actor system's name if the application joins through seed nodes, or null
+ * @param release class path entries that precede the test's own, to run another build of the
+ *     application
  */
 public record ApplicationLaunchSpec(
     Class<?> main,
@@ -35,7 +37,10 @@ public record ApplicationLaunchSpec(
     @Nullable String seedSystem,
     List<Path> release) {
 
-  /** Takes a Scala object for the class that has its static methods. */
+  /**
+   * Checks that the class has a main method. For a Scala object, it uses the class with the static
+   * forwarders.
+   */
   public static ApplicationLaunchSpec of(Class<?> main) {
     try {
       String name = main.getName().replaceFirst("\\$$", "");

@@ -27,7 +27,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The processes of an application: their settings, their faults and their supervisor. Thread-safe.
+ * Runs the application under test as a cluster with one JVM per node, on behalf of {@code
+ * TidemarkProcesses}. This class is thread-safe.
+ *
+ * <p>It gives each node its ID, ports and storage directory through system properties, and installs
+ * the fault injection agent. Like a process supervisor in production, it restarts a node that the
+ * split-brain resolver may have downed after an injected fault. Any other exit that the test has
+ * not requested makes {@link #check} fail.
  */
 public final class ApplicationNodes {
   public static final String HOST = "127.0.0.1";
@@ -47,13 +53,12 @@ public final class ApplicationNodes {
   private final Map<Integer, NodeProcessOutput> logs = new HashMap<>();
 
   /**
-   * The nodes whose process has lived through a cut, a pause or the loss of the majority. The
-   * split-brain resolver may end them, so they start again. Any other exit is a failure of the
-   * application.
+   * The nodes that were running during a network partition, a pause or the loss of the majority.
+   * The split-brain resolver may down them, so they are restarted if they exit.
    */
   private final Set<Integer> mayBeDowned = new HashSet<>();
 
-  // Both count from a node's next start.
+  // Changes to these two fields take effect when a node next starts.
   public volatile ApplicationLaunchSpec application;
   public volatile TestNodeSettings settings;
 
@@ -91,27 +96,30 @@ public final class ApplicationNodes {
   }
 
   private List<String> optionsOf(int id) {
-    Map<String, Object> own = new HashMap<>();
-    own.put("tidemark.broker.id", id);
-    own.put("tidemark.storage.directory", processes.dataOf(id).toString());
-    own.put(
+    Map<String, Object> managedSettings = new HashMap<>();
+    managedSettings.put("tidemark.broker.id", id);
+    managedSettings.put("tidemark.storage.directory", processes.dataOf(id).toString());
+    managedSettings.put(
         "tidemark.controller.voters",
         ids.stream().limit(VOTERS).map(it -> HOST + ":" + processes.arteryPortOf(it)).toList());
-    own.put("akka.remote.artery.canonical.hostname", HOST);
-    own.put("akka.remote.artery.canonical.port", processes.arteryPortOf(id));
-    application.ports().forEach(setting -> own.put(setting, port(id, setting)));
+    managedSettings.put("akka.remote.artery.canonical.hostname", HOST);
+    managedSettings.put("akka.remote.artery.canonical.port", processes.arteryPortOf(id));
+    application.ports().forEach(setting -> managedSettings.put(setting, port(id, setting)));
     if (application.seedSystem() != null) {
-      own.put(
+      managedSettings.put(
           "akka.cluster.seed-nodes",
           ids.stream()
               .map(
-                  it ->
+                  seedId ->
                       new Address(
-                              "akka", application.seedSystem(), HOST, processes.arteryPortOf(it))
+                              "akka",
+                              application.seedSystem(),
+                              HOST,
+                              processes.arteryPortOf(seedId))
                           .toString())
               .toList());
     }
-    Config given =
+    Config testSettings =
         settings
             .of(id)
             .withFallback(ConfigFactory.parseMap(Map.of("tidemark.broker.rack", "rack-" + id)))
@@ -121,24 +129,28 @@ public final class ApplicationNodes {
                     "akka { logger-startup-timeout = 60s, remote.artery.bind.bind-timeout = 30s }"))
             .resolve();
     for (String setting :
-        Stream.concat(own.keySet().stream(), Stream.of(PortKind.values()).map(PortKind::setting))
+        Stream.concat(
+                managedSettings.keySet().stream(),
+                Stream.of(PortKind.values()).map(PortKind::setting))
             .toList()) {
-      if (given.hasPath(setting)) {
+      if (testSettings.hasPath(setting)) {
         throw new IllegalArgumentException(
             "The test kit sets " + setting + " for each node; remove it from withSettings");
       }
     }
-    if (given.hasPath("akka.library-extensions")) {
+    if (testSettings.hasPath("akka.library-extensions")) {
       throw new IllegalArgumentException(
           "withSettings cannot add to akka.library-extensions, because it becomes system properties,"
               + " which would replace Akka's own list. Move Tidemark's includes to application.conf");
     }
-    // The node takes an unknown system property for somebody else's, and would hide a typing error.
-    SettingNameValidator.check(given);
+    // Validate the names here, because the node ignores unknown system properties and would hide a
+    // typo.
+    SettingNameValidator.check(testSettings);
     List<String> options = new ArrayList<>(faults(id).jvmOptions());
     options.addAll(List.of("-cp", application.classPath()));
     options.addAll(
-        ApplicationLaunchSpec.properties(ConfigFactory.parseMap(own).withFallback(given)));
+        ApplicationLaunchSpec.properties(
+            ConfigFactory.parseMap(managedSettings).withFallback(testSettings)));
     // An oversized array in a handler must fail only its call.
     options.add("-XX:-ExitOnOutOfMemoryError");
     options.addAll(application.jvmOptions());

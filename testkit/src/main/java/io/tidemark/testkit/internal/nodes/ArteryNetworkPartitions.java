@@ -14,9 +14,13 @@ import io.tidemark.internal.dispatch.ForeignStages;
 import java.util.concurrent.CompletionStage;
 import scala.jdk.javaapi.FutureConverters;
 
-/** What actor systems do not say to each other, by Akka's own transport for tests. */
+/**
+ * Simulates network partitions between the actor systems that {@link InProcessNodes} runs in a
+ * test's JVM. It uses the test mode of the Artery transport, which can drop all messages to and
+ * from a given address.
+ */
 final class ArteryNetworkPartitions {
-  /** Without it there are none. */
+  /** The setting that must be enabled for Artery to drop messages. */
   static final String TEST_MODE = "akka.remote.artery.advanced.test-mode";
 
   private ArteryNetworkPartitions() {}

@@ -4,7 +4,10 @@ import java.time.Duration;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** Waits for a condition. */
+/**
+ * Blocks a test until a polled value meets a condition, for example until all nodes are ready.
+ * After a timeout, it fails with a message that includes the last value seen.
+ */
 public final class ConditionPoller {
   public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -34,7 +37,7 @@ public final class ConditionPoller {
             "Waited %s s for %s. Last seen: %s".formatted(timeout.toSeconds(), what, found));
       }
       try {
-        // Questions cost processor time, which starting nodes lack.
+        // Poll less often over time, because polling takes CPU time away from starting nodes.
         long waited = Duration.ofNanos(System.nanoTime() - start).toMillis();
         Thread.sleep(PAUSE.toMillis() + waited / 50);
       } catch (InterruptedException e) {

@@ -29,22 +29,26 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The nodes of a cluster, with the ids from 1, and the system of their client, 0: each an actor
- * system of this JVM.
+ * Runs the cluster of a {@code TidemarkTestKit} inside the test's JVM, with one actor system per
+ * node. Node IDs start at 1, and ID 0 denotes a separate actor system for the test's client.
+ *
+ * <p>A node that terminates by itself, for example because it was downed, is restarted as a process
+ * supervisor would do. Simulated network partitions are remembered, and applied again to a
+ * restarted node.
  */
 public final class InProcessNodes {
   public static final int CLIENT = 0;
 
   private static final Logger LOG = EscapingLogger.of(InProcessNodes.class);
   private static final String NAME = "tidemark";
-  private static final String LIGHT = "tidemark-testkit-system.conf";
+  private static final String SYSTEM_CONFIG = "tidemark-testkit-system.conf";
   private static final String HOST = "127.0.0.1";
   private static final String CLIENT_PORT = "tidemark.ports.client";
   private static final List<String> OTHER_PORTS =
       List.of("tidemark.ports.data", "tidemark.ports.liveness", "tidemark.kafka.port");
   private static final long TIMEOUT_SECONDS = 60;
 
-  /** Of two systems, the lower id first. */
+  /** A blocked link between two actor systems, with the lower ID first. */
   private record NetworkPartition(int one, int other) {}
 
   private final Path dir;
@@ -54,14 +58,17 @@ public final class InProcessNodes {
   private final List<Integer> ports;
   private final List<Integer> clientPorts;
 
-  /** Those that are meant to run. */
+  /** The actor systems that the test has started and not yet stopped, by ID. */
   private final Map<Integer, ActorSystem<Void>> running = new ConcurrentHashMap<>();
 
   /** The start of the application in each node's current actor system. */
   private final Map<Integer, CompletableFuture<Void>> applications = new ConcurrentHashMap<>();
 
-  /** Guarded by itself, also while a system starts that has to keep to them. */
-  private final Set<NetworkPartition> cuts = new HashSet<>();
+  /**
+   * Guarded by its own lock, which is also held while a node starts, so that the node misses no
+   * change.
+   */
+  private final Set<NetworkPartition> networkPartitions = new HashSet<>();
 
   /**
    * @param settings override the test kit's own
@@ -98,7 +105,10 @@ public final class InProcessNodes {
         .toList();
   }
 
-  /** The nodes share a host. So a port for all nodes is node 1's, and the others follow it. */
+  /**
+   * Returns a node's port. Because the nodes share a host, a port in the common settings applies to
+   * node 1, and the other nodes use the following numbers.
+   */
   private int portOf(String setting, int id, int otherwise) {
     int own = portIn(settings.ofNode().apply(id), setting);
     int first = portIn(settings.common(), setting);
@@ -147,7 +157,7 @@ public final class InProcessNodes {
         .withFallback(settings.of(id))
         .withFallback(node)
         .withFallback(testMode)
-        .withFallback(ConfigFactory.parseResources(LIGHT))
+        .withFallback(ConfigFactory.parseResources(SYSTEM_CONFIG))
         .withFallback(ConfigFactory.parseResources("tidemark-testkit.conf"))
         .withFallback(ConfigFactory.parseResources("tidemark-standalone.conf"))
         .withFallback(defaults());
@@ -155,7 +165,7 @@ public final class InProcessNodes {
 
   public static Config clientConfig(Config given) {
     return given
-        .withFallback(ConfigFactory.parseResources(LIGHT))
+        .withFallback(ConfigFactory.parseResources(SYSTEM_CONFIG))
         .withFallback(ConfigFactory.parseResources("tidemark-client.conf"))
         .withFallback(defaults());
   }
@@ -178,7 +188,7 @@ public final class InProcessNodes {
 
   /** Starts it if it does not run. */
   public void start(int id) {
-    synchronized (cuts) {
+    synchronized (networkPartitions) {
       running.computeIfAbsent(id, this::create);
     }
   }
@@ -188,7 +198,7 @@ public final class InProcessNodes {
     checkTestMode(id, config);
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), NAME, config);
     try {
-      for (NetworkPartition cut : cuts) {
+      for (NetworkPartition cut : networkPartitions) {
         if (cut.one() == id || cut.other() == id) {
           await(
               ArteryNetworkPartitions.cut(
@@ -204,7 +214,7 @@ public final class InProcessNodes {
       throw e;
     }
     ForeignStages.detach(system.getWhenTerminated())
-        .whenComplete((done, failure) -> ended(id, system));
+        .whenComplete((done, failure) -> restartIfUnexpected(id, system));
     return system;
   }
 
@@ -262,10 +272,10 @@ public final class InProcessNodes {
         });
   }
 
-  /** The split-brain resolver ends a node that was cut off; it comes back as processes do. */
-  private void ended(int id, ActorSystem<Void> system) {
-    synchronized (cuts) {
-      // Not by equals: as refs, all systems of one name are equal.
+  /** Restarts a node that has terminated without the test asking for it. */
+  private void restartIfUnexpected(int id, ActorSystem<Void> system) {
+    synchronized (networkPartitions) {
+      // Compare by identity, because all actor systems with the same name are equal.
       if (running.get(id) != system) {
         return;
       }
@@ -309,7 +319,7 @@ public final class InProcessNodes {
 
   public void killAll() {
     List<ActorSystem<Void>> ending = new ArrayList<>();
-    synchronized (cuts) {
+    synchronized (networkPartitions) {
       ending.addAll(running.values());
       running.clear();
     }
@@ -318,17 +328,17 @@ public final class InProcessNodes {
   }
 
   public void cut(int one, int other) {
-    synchronized (cuts) {
-      if (cuts.add(new NetworkPartition(Math.min(one, other), Math.max(one, other)))) {
+    synchronized (networkPartitions) {
+      if (networkPartitions.add(new NetworkPartition(Math.min(one, other), Math.max(one, other)))) {
         apply(one, other, true);
       }
     }
   }
 
   public void heal() {
-    synchronized (cuts) {
-      cuts.forEach(cut -> apply(cut.one(), cut.other(), false));
-      cuts.clear();
+    synchronized (networkPartitions) {
+      networkPartitions.forEach(cut -> apply(cut.one(), cut.other(), false));
+      networkPartitions.clear();
     }
   }
 

@@ -10,7 +10,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The output of one process. The earlier processes of its node wrote the start of the file.
+ * Reads the console output of a node's current process in a multi-JVM test. A restarted node
+ * appends to the same log file, so this record skips what earlier processes have written.
  *
  * @param start the file's size in bytes when the process started
  */

@@ -8,7 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A directory that goes with the test. */
+/** A temporary directory for the data of a test cluster. Closing it deletes all its contents. */
 public final class TestDirectory implements AutoCloseable {
   private final Path path;
 

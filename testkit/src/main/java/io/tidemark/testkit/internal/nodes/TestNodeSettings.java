@@ -7,7 +7,9 @@ import com.typesafe.config.ConfigFactory;
 import java.util.function.IntFunction;
 
 /**
- * The settings that a test gives. Later ones override earlier ones of the same kind.
+ * Accumulates the configuration that a test passes to {@code withSettings}. Settings for a single
+ * node override the common settings, and within each of these two groups, later calls override
+ * earlier ones.
  *
  * @param common for all nodes and the client
  * @param ofNode for one node, by its ID

@@ -20,8 +20,12 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * The nodes of a cluster as processes on the loopback address, each with a directory of its own.
- * Their ids are 1 to {@link #count}; each is in a rack of its own.
+ * Starts, pauses, stops and kills the nodes of a local cluster as child JVMs, so that tests,
+ * benchmarks and the demo can cause real process failures.
+ *
+ * <p>Nodes have the IDs 1 to {@link #count}. Each keeps its loopback ports, storage directory and
+ * log file across restarts. A node runs either {@code tidemark node}, in a rack of its own, or an
+ * application's main class.
  */
 public final class NodeProcesses implements AutoCloseable {
   private static final int CONNECT_MILLIS = 1000;
@@ -29,7 +33,7 @@ public final class NodeProcesses implements AutoCloseable {
   private static final Pattern COLLECTOR = Pattern.compile("-XX:\\+Use\\w*GC\\b");
 
   /**
-   * How they are started.
+   * Describes the Java command that starts a node.
    *
    * @param java the command up to the options of a single node, with the class path
    * @param main the command line's class, or an application's
@@ -48,7 +52,7 @@ public final class NodeProcesses implements AutoCloseable {
   /** By node: the actor system's, Kafka's, the management port, and each {@link PortKind}. */
   private final List<List<Integer>> ports = new CopyOnWriteArrayList<>();
 
-  /** Those that should run. */
+  /** The processes that were started and not deliberately stopped, by node ID. */
   private final Map<Integer, Process> processes = new HashMap<>();
 
   private final Map<Integer, ProcessPause> pauses = new HashMap<>();
@@ -193,7 +197,7 @@ public final class NodeProcesses implements AutoCloseable {
     start(id, node);
   }
 
-  /** The same for any main class. */
+  /** Starts a node by running the main class with the given arguments. */
   public synchronized void start(int id, List<String> mainArguments) throws IOException {
     if (closed) {
       throw new IllegalStateException("node " + id + " is not started: all were ended");
@@ -232,7 +236,7 @@ public final class NodeProcesses implements AutoCloseable {
   }
 
   /**
-   * Whether they choose a garbage collector.
+   * Returns whether the options select a garbage collector.
    *
    * @param jvmOptions null for none
    */
@@ -245,14 +249,14 @@ public final class NodeProcesses implements AutoCloseable {
     return processes.get(id);
   }
 
-  /** SIGKILL: the process has no say in it. */
+  /** Kills the node with SIGKILL, and waits until it has exited. */
   public void kill(int id) throws InterruptedException {
     Process process = remove(id);
     process.destroyForcibly();
     process.waitFor();
   }
 
-  /** SIGTERM: the node hands its work over. Returns when it has ended. */
+  /** Shuts the node down gracefully with SIGTERM, and waits until it has exited. */
   public void stop(int id) throws InterruptedException {
     beginStop(id).waitFor();
   }
@@ -296,7 +300,7 @@ public final class NodeProcesses implements AutoCloseable {
     }
   }
 
-  /** A node that ended by itself. */
+  /** Returns the ID of a node that has exited unexpectedly, if there is one. */
   public synchronized OptionalInt exitedNode() {
     return processes.entrySet().stream()
         .filter(it -> !it.getValue().isAlive())
@@ -304,28 +308,30 @@ public final class NodeProcesses implements AutoCloseable {
         .findAny();
   }
 
-  /** Holds its storage directory and its log. */
+  /** Returns the directory that contains the node's storage directory and log file. */
   public Path directoryOf(int id) {
     return dir.resolve("node-" + id);
   }
 
-  /** Its storage directory. */
+  /** Returns the node's storage directory. */
   public Path dataOf(int id) {
     return directoryOf(id).resolve("data");
   }
 
-  /** What it printed. */
+  /** Returns the file with the node's standard output and standard error. */
   public Path logOf(int id) {
     return directoryOf(id).resolve("node.log");
   }
 
-  /** For nodes whose data goes with them: they have nothing to hand over. */
+  /**
+   * Kills all nodes. Use it instead of a graceful shutdown if their data will be deleted anyway.
+   */
   public synchronized void discard() {
     processes.values().forEach(Process::destroyForcibly);
     close();
   }
 
-  /** In order if they can, by force if they cannot. */
+  /** Shuts all nodes down gracefully, and kills those that are still running after 20 seconds. */
   @Override
   public synchronized void close() {
     closed = true;

@@ -4,9 +4,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 
 /**
- * Holds a process with SIGSTOP. A stopped process cannot notice that its parent has died, and would
- * stay for ever. So a shell sends both signals: it sends SIGCONT when its input ends, which also
- * happens when this process is killed.
+ * Suspends a node's process with SIGSTOP, so that a test can simulate a long garbage collection or
+ * a frozen host.
+ *
+ * <p>If the test's JVM were killed meanwhile, the suspended process would be left behind forever.
+ * The signals are therefore sent by a small shell script, which sends SIGCONT as soon as its
+ * standard input is closed. That happens in {@link #end}, but also when the test's JVM dies.
  */
 final class ProcessPause {
   private static final String SCRIPT =

@@ -18,10 +18,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Verifies and extends the file in which an application keeps the samples of all its releases.
+ * Maintains the file with which {@code MachineTestKit} checks that an application can still read
+ * the data of its earlier releases. Each line is a sample, that is, a serialized state, command,
+ * event or other value that a test run has recorded. This class verifies all lines with the current
+ * code, and then appends new samples.
  *
- * <p>Existing lines are never changed. A type's new samples are appended only if they contain a new
- * version or class, so timestamps and random IDs do not modify the file in every run.
+ * <p>Existing lines are never changed. A state machine type's samples are appended only if they
+ * contain a new version or class, so timestamps and random IDs do not modify the file in every run.
  */
 public final class SampleFile {
   /**

@@ -7,9 +7,12 @@ import io.tidemark.testkit.internal.samples.SampleRecorder.Sample;
 import java.util.function.Function;
 
 /**
- * Reads the samples of one type in order with the current code, and throws if a sample is
- * unreadable or has changed its meaning. It runs no command handlers, because those may change
- * freely between releases.
+ * Checks that the current code of a state machine type understands the serialized values that
+ * earlier releases recorded in a {@link SampleFile}.
+ *
+ * <p>It deserializes the values in order, replays the events and queries, and throws if a value is
+ * unreadable or a result differs from the recorded one. It runs no command handlers, because those
+ * may change freely between releases.
  *
  * @param <S> the type of the state
  */

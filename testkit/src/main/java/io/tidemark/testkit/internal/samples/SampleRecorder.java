@@ -13,10 +13,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Collects the serialized values that the handlers of one type receive and produce during a test.
+ * Collects the serialized states, commands, events and replies of one state machine type during a
+ * test. {@link SampleFile} stores them, so that later releases can be checked for compatibility.
  *
- * <p>Each recorded step begins with the state that its handler saw. Steps can therefore be checked
- * independently, even though state machines interleave and a handler may run more than once.
+ * <p>The values of one command or query form a step, which begins with the state that the handler
+ * saw. Steps can therefore be checked independently, even though state machines interleave and a
+ * handler may run more than once.
  *
  * @param <S> the type of the state
  */

@@ -18,9 +18,11 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The application's handlers on one node. It reports each of their steps to the checks.
+ * Wraps the application's state machine handlers on a node of the test kit's simulation. The
+ * runtime calls it like the real handlers, but it runs them through {@link HandlerChecks}, which
+ * detects exceptions, mutated state and nondeterminism. External calls go to the test's stubs.
  *
- * @param stubs null if no call gets an answer
+ * @param stubs the stubs for external calls, or null if such calls never complete
  */
 record CheckedMachineLogic<S>(
     int node,

@@ -17,31 +17,38 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
-/** The way to a test's functions for calls. With faults, it delays, repeats and fails attempts. */
+/**
+ * Runs the external calls of simulated state machines, such as a payment request, against the stub
+ * functions that a test has passed to {@code withExternalCalls}.
+ *
+ * <p>In production, an external call can run more than once. When faults are enabled, this class
+ * therefore delays and duplicates attempts and loses results at random, to expose code that is not
+ * idempotent.
+ */
 final class ExternalCallStubs {
   private static final int MAX_DELAY_MS = 2_000;
 
   boolean hasFaults;
 
   private final VirtualTime time;
-  private final Supplier<ExternalCalls> ofTest;
+  private final Supplier<ExternalCalls> testStubs;
   private final Map<ReleaseUnderTest<?>, MachineTypeLogic<?>> logics = new HashMap<>();
 
   /** Any thread may complete a stage, but only the test's may touch the machines. */
   private final Queue<Runnable> completed = new ConcurrentLinkedQueue<>();
 
   private ExternalCalls current;
-  private int underWay;
+  private int inFlight;
 
-  ExternalCallStubs(VirtualTime time, Supplier<ExternalCalls> ofTest) {
+  ExternalCallStubs(VirtualTime time, Supplier<ExternalCalls> testStubs) {
     this.time = time;
-    this.ofTest = ofTest;
+    this.testStubs = testStubs;
     this.hasFaults = !time.isCalm;
   }
 
   MachineTypeLogic<?> logicOf(ReleaseUnderTest<?> release) {
-    if (!ofTest.get().equals(current)) {
-      current = ofTest.get();
+    if (!testStubs.get().equals(current)) {
+      current = testStubs.get();
       logics.clear();
     }
     return logics.computeIfAbsent(release, it -> it.logicWith(current));
@@ -66,7 +73,8 @@ final class ExternalCallStubs {
       transmit(() -> outcome.accept(null, new IOException("the simulation has lost the result")));
     }
     if (happens(10)) {
-      // As from a replaced leader, so it may arrive after the call's end (E10).
+      // Duplicate the attempt, as a deposed leader might. The duplicate can arrive after the call
+      // has completed (E10).
       delay(MAX_DELAY_MS, () -> run(logic, call, progress, lost));
     }
     return () -> cancellations.forEach(Runnable::run);
@@ -108,7 +116,7 @@ final class ExternalCallStubs {
   }
 
   boolean isIdle() {
-    return underWay == 0;
+    return inFlight == 0;
   }
 
   private void transmit(Runnable message) {
@@ -116,11 +124,11 @@ final class ExternalCallStubs {
   }
 
   private void delay(int maxMs, Runnable message) {
-    underWay++;
+    inFlight++;
     time.within(
         maxMs,
         () -> {
-          underWay--;
+          inFlight--;
           message.run();
         });
   }

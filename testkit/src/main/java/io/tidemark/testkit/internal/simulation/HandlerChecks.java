@@ -19,8 +19,14 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Runs the application's handlers in one run. They must not throw or change a state, they must keep
- * the rules, and an event must always have the same result.
+ * Invokes the application's state machine handlers during one simulation of the test kit, and fails
+ * the test if they misbehave.
+ *
+ * <p>A handler must not throw, mutate the state that it receives, or violate an invariant that the
+ * test has declared. Applying the same event to the same state must always give the same result,
+ * because replicas would otherwise diverge. To expose hidden inputs, some events are applied again
+ * in other time zones and with other iteration orders of {@code Set.of}. In an upgrade test, the
+ * old and the new release must also agree on each event's result.
  */
 final class HandlerChecks<S> {
   private static final int MAX_REPEATED = 20;
@@ -41,10 +47,10 @@ final class HandlerChecks<S> {
   /** The contents of each state when it was first seen. */
   private final IdentityHashMap<S, String> contents = new IdentityHashMap<>();
 
-  /** Some events, each with the last state that it met. */
+  /** A sample of events to apply again later, each with a state to which it was applied. */
   private final Map<Payload, S> applied = new LinkedHashMap<>();
 
-  /** Some states that the conditions of lists have met. */
+  /** A sample of states on which the conditions of lists are evaluated again later. */
   private final Map<String, S> tested = new LinkedHashMap<>();
 
   HandlerChecks(VirtualTime time, ReleaseUnderTest<S> release, HandlerChecks<?> newer) {
@@ -182,7 +188,10 @@ final class HandlerChecks<S> {
     return isListed;
   }
 
-  /** Applies an event to one of these machines, and keeps no empty one. */
+  /**
+   * Applies an event to the state with this ID, and removes the entry if the result is the empty
+   * state.
+   */
   void replay(Map<String, S> states, String id, Payload event) {
     S after = apply(states.getOrDefault(id, logic.empty()), event);
     states.compute(
@@ -193,7 +202,10 @@ final class HandlerChecks<S> {
     return guarded(() -> "A snapshot", () -> logic.snapshot(state));
   }
 
-  /** Otherwise, a state depends on when the older release took its last snapshot. */
+  /**
+   * Checks that this release computes the same state from an event as the older release did.
+   * Otherwise, the state after an upgrade would depend on when the last snapshot was taken.
+   */
   private void requireSameResult(Payload before, Payload event, Payload after) {
     Supplier<String> reading = () -> "Reading a state of the older release";
     S computed = apply(guarded(reading, () -> logic.restore(before)), event);
@@ -205,7 +217,10 @@ final class HandlerChecks<S> {
     }
   }
 
-  /** A test is too short for the date to change by itself. */
+  /**
+   * Repeats the sampled events and list conditions on two different dates, to detect code that
+   * reads the current date.
+   */
   void repeatOnOtherDates() {
     Map<Payload, S> some = new LinkedHashMap<>(applied);
     ThreadLocalTimeZone.onTwoDates(() -> some.forEach((event, state) -> apply(state, event)));
@@ -214,7 +229,10 @@ final class HandlerChecks<S> {
     }
   }
 
-  /** All simulated nodes share one JVM, and real ones do not. */
+  /**
+   * Repeats the sampled events with other iteration orders of {@code Set.of} and {@code Map.of}.
+   * The order differs between real nodes, but not between simulated nodes, which share a JVM.
+   */
   void repeatInOtherOrders() {
     applied.forEach(
         (event, state) -> {
@@ -225,7 +243,8 @@ final class HandlerChecks<S> {
               guarded(
                   handler,
                   () -> IterationOrderVariation.resultsOf(() -> logic.apply(state, event)))) {
-            // Replicas compare the same, so the order of a set or a view in the state may differ.
+            // Compare fingerprints, as real replicas do, so that the mere order of a set in the
+            // state is not reported.
             if (expected != StateFingerprint.of(other, 0, logic.converters())) {
               time.fail(
                   "%s is not deterministic. Does it use the order of Set.of, Map.of or their copyOf? That differs between JVMs, so sort first.%nState:  %s%nFirst:  %s%nSecond: %s"
@@ -270,6 +289,8 @@ final class HandlerChecks<S> {
     try {
       return step.get();
     } catch (RuntimeException | AssertionError e) {
+      // During an upgrade, the older release may meet data that it cannot read. The runtime handles
+      // that, so it is no test failure.
       if (newer != null && e instanceof UnreadablePayloadException) {
         throw e;
       }

@@ -16,12 +16,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Lets one thread iterate over {@code Set.of} and {@code Map.of} as another JVM would. The JDK
- * draws two constants for that order at its start. This agent replaces each use of them with a
- * call.
+ * A Java agent that changes the iteration order of {@code Set.of} and {@code Map.of} for one
+ * thread. The test kit uses it to detect event handlers that depend on this order, and would
+ * therefore make replicas diverge.
  *
- * <p>Only the boot class loader may load it, so it uses no other class of ours, and has no nested
- * one.
+ * <p>The JDK derives the order from two constants that it chooses at random when the JVM starts.
+ * The agent rewrites the JDK's collections to call {@link #salt} and {@link #reverse} instead.
+ * Because the bootstrap class loader must load it, it uses no other Tidemark class and has no
+ * nested classes.
  */
 public final class IterationOrderAgent implements ClassFileTransformer {
   private static final String OWNER = "java.util.ImmutableCollections";

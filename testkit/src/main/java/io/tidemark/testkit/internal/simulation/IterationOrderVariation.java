@@ -18,8 +18,12 @@ import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 
 /**
- * Runs code with the orders that {@code Set.of} has in other JVMs, through {@link
- * IterationOrderAgent}.
+ * Runs an event handler several times, each with a different iteration order of {@code Set.of} and
+ * {@code Map.of}. That order varies between JVMs, so a handler that depends on it would pass a test
+ * in one JVM but make real replicas diverge.
+ *
+ * <p>On first use, this class attaches {@link IterationOrderAgent} to the test's JVM. If the JVM
+ * allows no agents, it logs a warning, and the check is skipped.
  */
 final class IterationOrderVariation {
   /** A class literal would load it with the wrong loader. */
@@ -79,7 +83,7 @@ final class IterationOrderVariation {
     String self = Long.toString(ProcessHandle.current().pid());
     ProcessBuilder builder =
         new ProcessBuilder(java, "-cp", jar.toString(), AGENT, self, jar.toString());
-    // They may name a debugger's port.
+    // These variables may configure a debugger port, which the child process could not bind again.
     builder.environment().keySet().removeAll(Set.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"));
     Process process = builder.redirectErrorStream(true).start();
     try {

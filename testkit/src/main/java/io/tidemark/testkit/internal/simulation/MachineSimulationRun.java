@@ -19,8 +19,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Simulates one machine of an application. Three callers send random commands during faults. Then
- * each replica must have the state that a replay of the whole log gives.
+ * Executes a {@code MachineSimulation} test for one random seed. Three clients send random commands
+ * to a single state machine on a simulated cluster that suffers crashes and network faults.
+ * Afterwards, every replica must have the state that results from replaying all committed events.
+ *
+ * <p>If the test supplies an older release of the state machine type, nodes are also upgraded and
+ * rolled back at random. The two releases are then compared event by event instead.
  *
  * @param <S> type of the state
  */
@@ -53,7 +57,7 @@ final class MachineSimulationRun<S> {
     int snapshotBytes = 1 + time.random.nextInt(300);
     int chunkBytes = time.random.nextBoolean() ? 64 : 64 << 10;
     // Handlers see each lower version while a node with older code is still running.
-    int behind =
+    int versionsBehind =
         older != null || time.random.nextBoolean()
             ? 0
             : time.random.nextInt(release.logic.settings().version());
@@ -66,7 +70,7 @@ final class MachineSimulationRun<S> {
                     deployed.get(node),
                     it ->
                         it.withSnapshots(snapshotBytes, chunkBytes)
-                            .withVersion(it.version() - behind)));
+                            .withVersion(it.version() - versionsBehind)));
     callers = ModelPartition.NODES.stream().map(node -> cluster.new Caller(node)).toList();
   }
 
@@ -137,7 +141,8 @@ final class MachineSimulationRun<S> {
   private void replied(HandlerChecks<?> code, Payload command, MachineReply reply) {
     Object call = code.logic.decodeCall(command);
     if (reply.error() != ErrorCode.NONE) {
-      // Older code may refuse. The checks have seen each other failure of a handler.
+      // The older release may reject commands. Any other failure of a handler has already been
+      // reported by HandlerChecks.
       if (older == null || reply.error() == ErrorCode.MESSAGE_TOO_LARGE) {
         time.fail(ObjectDump.of(call) + " has failed: " + reply.reason(), null);
       }
@@ -148,7 +153,10 @@ final class MachineSimulationRun<S> {
     }
   }
 
-  /** A run lasts seconds, and a timer may wait for days. */
+  /**
+   * Advances the clock to a random timer, because a run covers only seconds and a timer may be set
+   * for days.
+   */
   private void skipToTimer() {
     if (!checks.timers.isEmpty()) {
       MachineLogic.Timer timer = checks.timers.get(time.random.nextInt(checks.timers.size()));

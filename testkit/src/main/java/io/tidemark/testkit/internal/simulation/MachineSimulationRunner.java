@@ -4,7 +4,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Runs the seeds of one test.
+ * Executes a {@code MachineSimulation} test by running one {@link MachineSimulationRun} for each of
+ * many random seeds. If a run fails, the error includes the last simulated steps, and the seed with
+ * which to reproduce them.
  *
  * @param <S> type of the state
  */

@@ -9,11 +9,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * What a test says about one release of a type.
+ * The immutable configuration of a {@code MachineSimulation} test: the state machine type, the
+ * generators of random commands and queries, and the invariants to check. An upgrade test has one
+ * instance for each release of the application.
  *
- * @param queries null for all those without fields
- * @param system with the application's serializers; null for JSON only
- * @param <S> type of the state
+ * @param queries generates queries, or is null to use every query class that has no fields
+ * @param system provides the application's Akka serializers, or is null if only JSON is used
+ * @param <S> the type of the state
  */
 public record MachineSpec<S>(
     MachineType<?, S> type,
@@ -24,7 +26,7 @@ public record MachineSpec<S>(
   /** A command or a query that has run. */
   public record Step<S>(S before, Object call, Object reply, S after) {}
 
-  /** It must hold for each call of a class. */
+  /** An invariant that must hold after every command or query of the given class. */
   public record Rule<S>(String name, Class<?> calls, Predicate<Step<S>> holds) {}
 
   public static <S> MachineSpec<S> of(MachineType<?, S> type, Function<Random, ?> commands) {

@@ -31,13 +31,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Several types of machines in one run (E16). Each partition has faults of its own. The time jumps
- * over periods in which nothing is due, so days cost no more than seconds.
+ * The simulation behind {@code MachineTestKit}, which runs several state machine types together
+ * with their messages, timers and stubbed external calls (E16).
+ *
+ * <p>Each partition is a separate {@link ModelCluster}, so partitions fail independently when
+ * faults are enabled. Whenever all state machines are idle, the virtual clock can jump to the next
+ * timer or retry, so a workflow that takes days can be tested without waiting.
  */
 public final class ModelApplication {
   private static final Duration YEAR = Duration.ofDays(365);
 
-  /** Periodic timers never end, so settling has a limit. Its later rounds hurry. */
+  /**
+   * Limits the clock jumps while waiting for work to finish, because periodic timers never do.
+   * After {@link #EXACT_ROUNDS} jumps, the minimum length of a jump doubles each time.
+   */
   private static final int ROUNDS = 64;
 
   private static final int EXACT_ROUNDS = 24;
@@ -128,9 +135,9 @@ public final class ModelApplication {
               + parked());
     }
     stubs.hasFaults = false;
-    for (ModelMachines<?> it : types.values()) {
-      it.checks.repeatOnOtherDates();
-      it.checks.repeatInOtherOrders();
+    for (ModelMachines<?> machines : types.values()) {
+      machines.checks.repeatOnOtherDates();
+      machines.checks.repeatInOtherOrders();
     }
     time.requireNoFailure();
   }
@@ -193,7 +200,10 @@ public final class ModelApplication {
     }
   }
 
-  /** So a deadline races with the results that are under way. Commands would time out. */
+  /**
+   * Jumps to the next timer, so that it races with results that are still in flight. It does not
+   * jump while a command is waiting for its reply, because the command would time out.
+   */
   private void jumpToTimer() {
     if (hasAllReplies() && msToNextTimer() < YEAR.toMillis()) {
       jump(msToNextTimer());

@@ -26,8 +26,13 @@ import java.util.function.IntFunction;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Three nodes with one partition of a type of machine, their callers, and their faults: crashes,
- * cuts, elections, compaction, and messages that are lost, late or repeated.
+ * Simulates three nodes that replicate one partition of a state machine type, together with the
+ * network between them and their clients.
+ *
+ * <p>The test kit uses it to expose an application's handlers to failover and recovery. At random,
+ * it crashes or isolates nodes, changes the leader, compacts the logs, and drops, delays or
+ * duplicates messages. All choices come from the seed of {@link VirtualTime}, so a run can be
+ * reproduced.
  */
 public final class ModelCluster {
   private static final long CALL_NANOS = 30_000 * MS;
@@ -40,7 +45,7 @@ public final class ModelCluster {
   private final VirtualTime time;
   private final String topic;
 
-  /** All of this run, with this one. */
+  /** The clusters of all partitions in this simulation, including this one. */
   private final Map<PartitionId, ModelCluster> clusters;
 
   private final List<ModelNode> nodes = new ArrayList<>();
@@ -106,7 +111,7 @@ public final class ModelCluster {
     }
   }
 
-  /** From now on, a leader that declines is replaced, as the controller does it. */
+  /** From now on, replaces a leader that cannot load the state, as the real controller would. */
   void followDeclines() {
     time.repeat(
         500,
@@ -120,6 +125,7 @@ public final class ModelCluster {
 
   private void injectFault() {
     ModelNode node = time.random.nextBoolean() ? leader() : anyOf(nodes);
+    // Keep at least one node healthy, so that a leader can always be elected.
     if (healthy().size() < 2 || !node.isHealthy()) {
       return;
     }
@@ -222,11 +228,12 @@ public final class ModelCluster {
               receiver.asked((SessionRequest) request, it -> transmit(() -> answer.accept(it)));
             }
           };
-      if (request instanceof SessionRequest it
-          && it.kind() == SessionRequest.Kind.DELIVER
+      if (request instanceof SessionRequest sessionRequest
+          && sessionRequest.kind() == SessionRequest.Kind.DELIVER
           && slowDeliveries < MAX_SLOW_DELIVERIES
           && happens(30)) {
-        // So timers and whole chains of other messages overtake it.
+        // Delay this message between state machines, so that timers and other messages can overtake
+        // it.
         slowDeliveries++;
         time.within(1_000, arrival);
       } else {
@@ -235,7 +242,7 @@ public final class ModelCluster {
     }
   }
 
-  /** A caller with the shipped {@link SessionCore}. */
+  /** A simulated client, which uses the production {@link SessionCore} for sessions and retries. */
   public final class Caller {
     private final SessionCore core;
     private int waiting;

@@ -13,7 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** One replica's committed batches. They survive a crash, and compaction removes records. */
+/**
+ * An in-memory substitute for one replica's log in the test kit's simulation. It holds only
+ * committed batches, and survives simulated crashes of its {@link ModelNode}. It can be compacted,
+ * so that tests also cover recovery from a log whose older records are gone.
+ */
 final class ModelLog {
   private final List<RecordBatch> batches = new ArrayList<>();
   private FetchResponse.Cleaned cleaned = FetchResponse.Cleaned.NONE;
@@ -25,7 +29,7 @@ final class ModelLog {
     return batches.isEmpty() ? 0 : batches.get(batches.size() - 1).nextOffset();
   }
 
-  /** Adds those that it lacks. */
+  /** Appends the committed batches that this replica does not have yet. */
   void copy(List<RecordBatch> committed) {
     batches.addAll(committed.subList(batches.size(), committed.size()));
   }

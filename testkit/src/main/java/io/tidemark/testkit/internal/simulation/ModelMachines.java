@@ -16,7 +16,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * The machines of one type in a {@link ModelApplication}.
+ * Gives {@code MachineTestKit} access to all simulated state machines of one type. It creates the
+ * type's partitions within a {@link ModelApplication}, routes commands and queries to them by ID,
+ * and computes the current states for assertions by replaying the committed events.
  *
  * @param <S> type of the state
  */
@@ -39,13 +41,13 @@ public final class ModelMachines<S> {
     checks = new HandlerChecks<>(time, release, null);
     MachineSettings settings =
         checks.logic.settings().withSnapshots(1 + time.random.nextInt(300), 64 << 10);
-    // Only messages in different lanes overtake each other. With few partitions, some of a
-    // scenario's IDs would share one in each seed.
+    // Messages overtake each other only if they travel between different pairs of partitions. Vary
+    // the partition count, so that two IDs do not share a partition under every seed.
     int count = time.isCalm ? 1 : 1 + time.random.nextInt(time.random.nextBoolean() ? 2 : 7);
-    for (ModelPartition it : ModelPartition.create(topics, checks.logic.name(), count)) {
+    for (ModelPartition partition : ModelPartition.create(topics, checks.logic.name(), count)) {
       partitions.add(
           new ModelCluster(
-              it,
+              partition,
               clusters,
               node -> new CheckedMachineLogic<>(node, checks.logic, settings, checks, stubs)));
     }
@@ -109,7 +111,7 @@ public final class ModelMachines<S> {
     return waiting == 0;
   }
 
-  /** Their sessions do not outlast a jump of the time. */
+  /** Discards the clients after a clock jump, because their sessions may have expired. */
   void dropCallers() {
     callers.clear();
   }
@@ -120,16 +122,16 @@ public final class ModelMachines<S> {
 
   /** It replays the logs and takes no time, so all types show the same instant. */
   public SortedMap<String, S> states() {
-    for (ModelCluster it : partitions) {
-      long end = it.partition.end();
-      it.partition.replay(
-          replayed.getOrDefault(it, 0L), end, (id, event) -> checks.replay(states, id, event));
-      replayed.put(it, end);
+    for (ModelCluster cluster : partitions) {
+      long end = cluster.partition.end();
+      cluster.partition.replay(
+          replayed.getOrDefault(cluster, 0L), end, (id, event) -> checks.replay(states, id, event));
+      replayed.put(cluster, end);
     }
     return states;
   }
 
-  /** From the same instant as the states. A filled list equals its condition at each commit. */
+  /** Returns the IDs in the named list, by evaluating its condition on the current states. */
   public List<String> list(String name) {
     var lists = checks.logic.lists();
     if (!lists.containsKey(name)) {

@@ -25,7 +25,15 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** One node: the shipped {@link Standby} and {@link MachineHost}, on a {@link ModelLog}. */
+/**
+ * One node in the test kit's simulation of a state machine partition. It runs the production
+ * runtime, in which {@link Standby} follows the log and {@link MachineHost} executes the state
+ * machines.
+ *
+ * <p>This class takes the place of the enclosing actor, and performs the runtime's I/O against an
+ * in-memory {@link ModelLog} and a simulated network. A simulated crash discards the runtime but
+ * keeps the log.
+ */
 final class ModelNode {
   /** The wall clock at the start of each run: the first day of 2030. */
   static final long START_MS = 1_893_456_000_000L;
@@ -36,7 +44,7 @@ final class ModelNode {
   /** An idle standby ticks seldom, and no input shortens a tick here. */
   private static final int MAX_TICK_MS = 250;
 
-  /** The ways out of a node. */
+  /** The simulated network, through which a node appends records and reaches other nodes. */
   interface Network {
     void produce(ProduceRequest request, Consumer<? super Response> answer);
 
@@ -53,7 +61,9 @@ final class ModelNode {
   /** Null before the first tick of a process. */
   StandbyStatus status;
 
-  /** Of the last process that has got its metadata; so is the next one. */
+  /**
+   * The state machine runtime that was loaded most recently. It is set together with {@link #host}.
+   */
   MachineHost<?> machines;
 
   ReplicatedStateContext host;
@@ -68,7 +78,7 @@ final class ModelNode {
   /** Null while the node is down. */
   private Standby process;
 
-  private int answersUnderWay;
+  private int responsesInFlight;
   private long deadline;
 
   ModelNode(int id, ModelPartition partition, Network network, Supplier<MachineLogic<?>> logic) {
@@ -114,7 +124,7 @@ final class ModelNode {
   /** Returns whether it leads, has applied all that it has written, and awaits no own step. */
   boolean leadsIdly() {
     return isHealthy()
-        && answersUnderWay == 0
+        && responsesInFlight == 0
         && host != null
         && partition.endsAt(host.applied())
         && process.nextDeadline() == Long.MAX_VALUE
@@ -133,15 +143,16 @@ final class ModelNode {
     waitingFetches.clear();
   }
 
-  private void tick(Standby own) {
-    if (process == own) {
-      input(own, Standby::timePassed);
-      // Shorter ticks would only speed up a fail-over, and take most of the real time.
-      time.after(Math.max(MIN_TICK_MS, Math.min(MAX_TICK_MS, own.tickMs())) * MS, () -> tick(own));
+  private void tick(Standby standby) {
+    if (process == standby) {
+      input(standby, Standby::timePassed);
+      // Shorter ticks would only speed up a failover, and would take most of the test's time.
+      time.after(
+          Math.max(MIN_TICK_MS, Math.min(MAX_TICK_MS, standby.tickMs())) * MS, () -> tick(standby));
     }
   }
 
-  /** Copies the metadata and the committed batches, unless the node is down or cut off. */
+  /** Copies the newly committed batches, unless the node is down or isolated. */
   void follow() {
     if (isHealthy()) {
       log.copy(partition.committed);
@@ -163,28 +174,28 @@ final class ModelNode {
   }
 
   /** An input for a process that has crashed is dropped. */
-  private void input(Standby own, Function<Standby, List<CoordinatorRuntimeEffect>> input) {
-    if (own != null && own == process) {
+  private void input(Standby standby, Function<Standby, List<CoordinatorRuntimeEffect>> input) {
+    if (standby != null && standby == process) {
       input
-          .apply(own.at(time.now(), AgreedTime.exactly(START_MS + skewMs + time.now() / MS)))
-          .forEach(effect -> perform(own, effect));
-      long next = own.nextDeadline();
+          .apply(standby.at(time.now(), AgreedTime.exactly(START_MS + skewMs + time.now() / MS)))
+          .forEach(effect -> perform(standby, effect));
+      long next = standby.nextDeadline();
       if (next != deadline && next != Long.MAX_VALUE) {
-        time.after(Math.max(1, next - time.now()), () -> input(own, Standby::deadlineReached));
+        time.after(Math.max(1, next - time.now()), () -> input(standby, Standby::deadlineReached));
       }
       deadline = next;
     }
   }
 
-  private void perform(Standby own, CoordinatorRuntimeEffect effect) {
+  private void perform(Standby standby, CoordinatorRuntimeEffect effect) {
     if (effect instanceof CoordinatorRuntimeEffect.Send send) {
-      send(send, answerTo(own, send.requestId()));
+      send(send, answerTo(standby, send.requestId()));
     } else if (effect instanceof CoordinatorRuntimeEffect.Launch launch) {
-      launch.work().accept(answerTo(own, launch.requestId()));
+      launch.work().accept(answerTo(standby, launch.requestId()));
     } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
-      answerTo(own, next.requestId()).accept(next.answer());
+      answerTo(standby, next.requestId()).accept(next.answer());
     } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {
-      answerTo(own, offload.requestId()).accept(offload.work().get());
+      answerTo(standby, offload.requestId()).accept(offload.work().get());
     } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
       log.compactionLimit = limit.offset();
     } else if (effect instanceof CoordinatorRuntimeEffect.Fault fault) {
@@ -196,14 +207,14 @@ final class ModelNode {
     }
   }
 
-  private Consumer<Response> answerTo(Standby own, long requestId) {
+  private Consumer<Response> answerTo(Standby standby, long requestId) {
     return response -> {
-      answersUnderWay++;
+      responsesInFlight++;
       time.within(
           3,
           () -> {
-            answersUnderWay--;
-            input(own, it -> it.answered(requestId, response));
+            responsesInFlight--;
+            input(standby, it -> it.answered(requestId, response));
           });
     };
   }

@@ -23,8 +23,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Replication as its guarantees describe it: there is one committed log, and only the leader of the
- * newest epoch adds to it. A replaced leader's last append may be committed or not.
+ * Stands in for the replication of one partition in the test kit's simulation. Tests of an
+ * application need only the guarantees of replication, so this class keeps a single in-memory list
+ * of committed batches instead of running the protocol.
+ *
+ * <p>Only the leader of the current epoch can append. When the leader changes, its pending appends
+ * are reported as failed but may still be committed, as in a real cluster.
  */
 final class ModelPartition {
   static final List<Integer> NODES = List.of(1, 2, 3);

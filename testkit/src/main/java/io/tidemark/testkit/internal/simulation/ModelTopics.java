@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/** The metadata of one run. */
+/**
+ * Stands in for the controller in the test kit's simulation. It holds the cluster metadata that all
+ * simulated nodes read: one topic per state machine type, and the leader of each partition.
+ */
 final class ModelTopics {
   final VirtualTime time;
   MetadataImage image = MetadataImage.EMPTY;

@@ -16,9 +16,12 @@ import java.util.Set;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * All that an object contains, as a text. It reads the fields, so it relies on neither the
- * application's serializer nor its {@code equals} or {@code toString}. Transient fields and lazy
- * values do not count.
+ * Renders an object and everything that it contains as text. The test kit compares such texts to
+ * detect mutated or diverging states, and shows them in failure messages.
+ *
+ * <p>It reads fields by reflection, because the application's serializer, {@code equals} or {@code
+ * toString} could hide a difference. Transient fields and lazy values are ignored, and sets and
+ * maps are sorted.
  */
 public final class ObjectDump {
   private static final ClassValue<List<Field>> FIELDS =
@@ -37,7 +40,7 @@ public final class ObjectDump {
         }
       };
 
-  /** The objects between the first one and the current one. */
+  /** The objects on the path from the root to the current object, for detecting cycles. */
   private final Set<Object> path = Collections.newSetFromMap(new IdentityHashMap<>(4));
 
   private final ValueConverters converters;
@@ -85,9 +88,10 @@ public final class ObjectDump {
     if (value instanceof scala.collection.Iterable<?> all) {
       return CollectionConverters.asJavaCollection(all);
     }
-    if (value instanceof scala.Product it && it.getClass().getName().startsWith("scala.")) {
+    if (value instanceof scala.Product product
+        && product.getClass().getName().startsWith("scala.")) {
       return List.of(
-          it.productPrefix(), CollectionConverters.asJava(it.productIterator().toList()));
+          product.productPrefix(), CollectionConverters.asJava(product.productIterator().toList()));
     }
     return value;
   }

@@ -17,7 +17,14 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** One release of a type, and what its runs have seen so far. */
+/**
+ * Holds one version of an application's state machine type for all seeds of a simulation test. An
+ * upgrade test has two instances, for the old and the new code.
+ *
+ * <p>Besides the handlers and serializers, it keeps what must outlive a single seed: the first
+ * result of applying each event to a state, which reveals nondeterministic handlers, and the test's
+ * invariants that no command or query has exercised yet.
+ */
 final class ReleaseUnderTest<S> {
   private static final int MAX_RESULT_CHARS = 10_000_000;
 
@@ -57,7 +64,7 @@ final class ReleaseUnderTest<S> {
     return system == null ? new CodecContext(loader) : new CodecContext(system);
   }
 
-  /** Only for running calls. The other types keep using {@link #logic}. */
+  /** Returns the handlers with the test's stubs attached, for running external calls only. */
   MachineTypeLogic<S> logicWith(ExternalCalls calls) {
     return MachineTypeAccess.logicOf(spec.type(), calls, new CodecContext(codec.bindings()));
   }

@@ -5,15 +5,19 @@ import java.time.ZoneOffset;
 import java.util.Date;
 import java.util.TimeZone;
 
-/** A default time zone that differs only for one thread, so that parallel tests keep theirs. */
+/**
+ * Temporarily changes the JVM's default time zone for the calling thread only, so that parallel
+ * tests are not affected. The test kit runs event handlers in two zones that are 26 hours apart, to
+ * detect handlers that read the current date, for example with {@code LocalDate.now()}.
+ */
 final class ThreadLocalTimeZone extends TimeZone {
   private final transient Thread thread = Thread.currentThread();
-  private final TimeZone usual;
-  private transient volatile TimeZone other;
+  private final TimeZone original;
+  private transient volatile TimeZone override;
 
-  private ThreadLocalTimeZone(TimeZone usual) {
-    this.usual = usual;
-    setID(usual.getID());
+  private ThreadLocalTimeZone(TimeZone original) {
+    this.original = original;
+    setID(original.getID());
   }
 
   /** Runs the code in two zones that never have the same date. */
@@ -22,17 +26,17 @@ final class ThreadLocalTimeZone extends TimeZone {
     TimeZone.setDefault(zone);
     try {
       for (int hours : new int[] {-12, 14}) {
-        zone.other = TimeZone.getTimeZone(ZoneOffset.ofHours(hours));
+        zone.override = TimeZone.getTimeZone(ZoneOffset.ofHours(hours));
         code.run();
       }
     } finally {
-      TimeZone.setDefault(zone.usual);
-      zone.other = zone.usual;
+      TimeZone.setDefault(zone.original);
+      zone.override = zone.original;
     }
   }
 
   private TimeZone current() {
-    return Thread.currentThread().equals(thread) ? other : usual;
+    return Thread.currentThread().equals(thread) ? override : original;
   }
 
   /** The JDK clones the default when it is set, and whenever it is read. */

@@ -9,7 +9,13 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** The clock, the randomness and the story of one run. The same seed gives the same run. */
+/**
+ * The single-threaded scheduler, clock and random number generator of one simulation in the test
+ * kit. It runs scheduled actions in time order, and advances the clock instead of sleeping. It also
+ * keeps descriptions of the last 300 steps for the failure message.
+ *
+ * <p>Invariant: the same seed produces the same run.
+ */
 public final class VirtualTime {
   public static final long MS = 1_000_000;
   private static final int MAX_STEPS_SHOWN = 300;
@@ -56,12 +62,12 @@ public final class VirtualTime {
     events.add(new Event(now + nanos, order++, action));
   }
 
-  /** Runs it after a random time of up to so many milliseconds. */
+  /** Schedules the action after a random delay of up to {@code maxMs} milliseconds. */
   public void within(int maxMs, Runnable action) {
     after(isCalm ? CALM_NANOS : 1 + random.nextLong(maxMs * MS), action);
   }
 
-  /** Runs it again and again, at such random intervals, while the condition holds. */
+  /** Repeats the action at random intervals of up to {@code maxMs}, while the condition holds. */
   public void repeat(int maxMs, BooleanSupplier condition, Runnable action) {
     within(
         maxMs,
@@ -122,7 +128,7 @@ public final class VirtualTime {
     }
   }
 
-  /** Later steps would displace those that explain a failure. */
+  /** Stops recording steps, because later ones would displace those that explain a failure. */
   void endStory(String lastStep) {
     step(() -> lastStep);
     hasStoryEnded = true;

@@ -12,7 +12,11 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Takes a backup now, or lists or checks those in a store. */
+/**
+ * Implements {@code tidemark backup}, which takes a backup immediately, or lists or verifies the
+ * backups in a shared directory or S3 bucket. The cluster does the work; the command starts it
+ * through a node's HTTP management port and waits for the result.
+ */
 @Command(
     name = "backup",
     mixinStandardHelpOptions = true,
@@ -49,13 +53,13 @@ public final class BackupCommand implements Callable<Integer> {
       case "" -> take(tasks);
       case "list" -> print(tasks.run(from.isEmpty() ? "GET" : "PUT", "backups", store).backups());
       case "verify" -> print(tasks.run("PUT", "verify", store).check());
-      default -> throw wrong(action + "; allowed: list, verify, or nothing to take a backup");
+      default -> throw usageError(action + "; allowed: list, verify, or nothing to take a backup");
     };
   }
 
   private int take(BackupTaskClient tasks) throws IOException, InterruptedException {
     if (!from.isEmpty()) {
-      throw wrong("--from needs list or verify; a backup goes to the store of node --backup");
+      throw usageError("--from needs list or verify; a backup goes to the store of node --backup");
     }
     Backup taken = tasks.run("PUT", "backup", Map.of()).backups().get(0);
     EscapingPrinter.out().println("The backup of " + taken.time() + " is complete");
@@ -86,7 +90,7 @@ public final class BackupCommand implements Callable<Integer> {
     return isSound ? 0 : 1;
   }
 
-  private CommandLine.ParameterException wrong(String message) {
+  private CommandLine.ParameterException usageError(String message) {
     return new CommandLine.ParameterException(spec.commandLine(), message);
   }
 }

@@ -23,12 +23,18 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** Runs a task of the backup through a management port, and shows its progress until it is done. */
+/**
+ * Starts a long-running backup, verification or restore through a node's HTTP management port, and
+ * polls it with a progress bar until it is done.
+ *
+ * <p>Every request carries the same task ID, so a retry cannot start a second task. The client
+ * keeps retrying for up to two minutes while the controller fails over or the node restarts.
+ */
 public final class BackupTaskClient {
   private static final long POLL_MS = 250;
 
   /** Enough for the election of a controller, and for the restart of the node. */
-  private static final long PATIENCE_SECONDS = 120;
+  private static final long RETRY_SECONDS = 120;
 
   private final ObjectMapper mapper =
       new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
@@ -78,9 +84,12 @@ public final class BackupTaskClient {
     }
   }
 
-  private void show(JsonNode it) {
-    long total = Math.max(1, it.get("total").asLong());
-    progress.show(it.get("step").asText(), Math.min(total, it.get("done").asLong()), total);
+  private void show(JsonNode taskProgress) {
+    long total = Math.max(1, taskProgress.get("total").asLong());
+    progress.show(
+        taskProgress.get("step").asText(),
+        Math.min(total, taskProgress.get("done").asLong()),
+        total);
   }
 
   private static String query(Map<String, String> parameters) {
@@ -90,7 +99,10 @@ public final class BackupTaskClient {
         .collect(Collectors.joining("&"));
   }
 
-  /** Waits for a controller, and for a node that has answered before. */
+  /**
+   * Sends a request, and retries while the cluster is unavailable. Connection failures are retried
+   * only if the node has responded before, so that a wrong address fails immediately.
+   */
   JsonNode ask(String method, String call) throws IOException, InterruptedException {
     long start = System.nanoTime();
     while (true) {
@@ -108,13 +120,13 @@ public final class BackupTaskClient {
         failure = e;
       }
       long waited = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
-      if (waited >= PATIENCE_SECONDS) {
+      if (waited >= RETRY_SECONDS) {
         throw new IOException(
             "%s has not served the request for %s s: %s. Repeat the command to continue, with any node"
                 .formatted(api.at(), waited, failure.getMessage()),
             failure);
       }
-      progress.show("seconds without an answer from the cluster", waited, PATIENCE_SECONDS);
+      progress.show("seconds without an answer from the cluster", waited, RETRY_SECONDS);
       TimeUnit.MILLISECONDS.sleep(POLL_MS);
     }
   }

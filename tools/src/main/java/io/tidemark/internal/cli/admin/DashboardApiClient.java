@@ -20,14 +20,18 @@ import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** The option {@code --at}, and requests to the dashboard's API on that node. */
+/**
+ * The HTTP client with which commands such as {@code tidemark status} call the JSON API behind a
+ * node's web dashboard. As a picocli mixin, it adds the option {@code --at} for the node's address
+ * to each command. It reads the password from the environment variable {@code TIDEMARK_PASSWORD}.
+ */
 final class DashboardApiClient {
-  /** Not an option, because other users of the machine can see those. */
+  /** An environment variable, because other users of the host can see command-line arguments. */
   private static final String PASSWORD = "TIDEMARK_PASSWORD";
 
   private static final int TIMEOUT_MS = 10_000;
 
-  /** The lock of a silent holder alone takes 10 s. */
+  /** A longer timeout, because releasing the lock of an unresponsive holder alone takes 10 s. */
   private static final int CALL_TIMEOUT_MS = 30_000;
 
   @CommandLine.Spec(CommandLine.Spec.Target.MIXEE)
@@ -78,7 +82,7 @@ final class DashboardApiClient {
   }
 
   /**
-   * @param field one that each good answer has
+   * @param field a JSON field that every successful response contains
    */
   static JsonNode fetch(URI uri, ObjectMapper mapper, String field) throws IOException {
     return fetch("GET", uri, mapper, field);

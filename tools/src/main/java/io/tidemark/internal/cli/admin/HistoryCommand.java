@@ -14,7 +14,11 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Prints an entity's events and durable state from the replicated journal. */
+/**
+ * Implements {@code tidemark history}, which prints the events and durable state that the
+ * replicated journal holds for one persistence ID. It fetches them page by page from a node's HTTP
+ * management port.
+ */
 @Command(
     name = "history",
     mixinStandardHelpOptions = true,
@@ -46,7 +50,7 @@ public final class HistoryCommand implements Callable<Integer> {
     do {
       String call = "entity?id=%s&from=%s".formatted(URLEncoder.encode(id, UTF_8), next);
       page = DashboardApiClient.fetch(api.uri(call), mapper, "events");
-      page.get("events").forEach(it -> print("", it));
+      page.get("events").forEach(entry -> print("", entry));
       next = page.get("next").asLong();
       deletedTo = Math.max(deletedTo, page.get("deletedTo").asLong());
     } while (next > 0 && !System.out.checkError());
@@ -62,9 +66,9 @@ public final class HistoryCommand implements Callable<Integer> {
     return 0;
   }
 
-  private void print(String prefix, JsonNode it) {
+  private void print(String prefix, JsonNode entry) {
     if (json) {
-      EscapingPrinter.out().println(it);
+      EscapingPrinter.out().println(entry);
       return;
     }
     // An event may have any characters, also those that control a terminal.
@@ -72,10 +76,10 @@ public final class HistoryCommand implements Callable<Integer> {
         "%s%s  %s  %s %s"
             .formatted(
                 prefix,
-                it.get("sequenceNr").asLong(),
-                Instant.ofEpochMilli(it.get("timeMs").asLong()),
-                it.get("type").asText(),
-                it.get("value").asText());
+                entry.get("sequenceNr").asLong(),
+                Instant.ofEpochMilli(entry.get("timeMs").asLong()),
+                entry.get("type").asText(),
+                entry.get("value").asText());
     EscapingPrinter.out().println(line);
   }
 }

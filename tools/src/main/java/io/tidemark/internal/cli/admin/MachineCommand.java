@@ -20,7 +20,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Inspects and repairs state machines through the dashboard's API. */
+/**
+ * Implements {@code tidemark machine}, with which operators inspect and repair replicated state
+ * machines through a node's HTTP management port.
+ *
+ * <p>It shows a state machine's state and history, and sends commands that the application has
+ * declared for operators. It also lists, retries or discards parked work, that is, timers, messages
+ * and external calls that have failed and are kept until they succeed or are discarded.
+ */
 @Command(
     name = "machine",
     mixinStandardHelpOptions = true,
@@ -195,12 +202,17 @@ public final class MachineCommand implements Callable<Integer> {
     print(
         answer,
         MachineTypeDescription.class,
-        it -> {
+        description -> {
           EscapingPrinter.out()
-              .println("Lists: " + (it.lists().isEmpty() ? "none" : String.join(", ", it.lists())));
+              .println(
+                  "Lists: "
+                      + (description.lists().isEmpty()
+                          ? "none"
+                          : String.join(", ", description.lists())));
           EscapingPrinter.out()
-              .println("Operator commands:" + (it.commands().isEmpty() ? " none" : ""));
-          it.commands()
+              .println("Operator commands:" + (description.commands().isEmpty() ? " none" : ""));
+          description
+              .commands()
               .forEach(
                   (name, template) -> EscapingPrinter.out().printf("  %s %s%n", name, template));
         });

@@ -5,7 +5,10 @@ import io.tidemark.machine.internal.core.ParkedWorkPage;
 import io.tidemark.machine.internal.core.model.MachineView;
 import java.time.Instant;
 
-/** Prints state machines and their work for a terminal. */
+/**
+ * Prints the text output of {@code tidemark machine}: a state machine's state, its pending or
+ * failed timers, messages and external calls, and its recent history.
+ */
 final class MachineViewPrinter {
   private MachineViewPrinter() {}
 
@@ -37,16 +40,16 @@ final class MachineViewPrinter {
     }
     print("");
     print("Timeline, newest first:" + (view.timeline().entries().isEmpty() ? " empty" : ""));
-    for (MachineView.Entry it : view.timeline().entries()) {
+    for (MachineView.Entry entry : view.timeline().entries()) {
       print(
           "  %-24s  %s %s%s: %s %s"
               .formatted(
-                  Instant.ofEpochMilli(it.timeMs()),
-                  it.kind(),
-                  it.action(),
-                  other(it.otherType(), it.otherId()),
-                  it.type(),
-                  it.value()));
+                  Instant.ofEpochMilli(entry.timeMs()),
+                  entry.kind(),
+                  entry.action(),
+                  other(entry.otherType(), entry.otherId()),
+                  entry.type(),
+                  entry.value()));
     }
     if (view.timeline().hasGaps()) {
       print(

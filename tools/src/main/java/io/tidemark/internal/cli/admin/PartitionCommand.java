@@ -20,7 +20,11 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Prints what the dashboard shows on the page of a partition. */
+/**
+ * Implements {@code tidemark partition}, which helps to diagnose the replication of one partition.
+ * It fetches a report from a node's HTTP management port, and prints the end of each replica's log,
+ * the leader epochs, the followers' lag and recent cluster events.
+ */
 @Command(
     name = "partition",
     mixinStandardHelpOptions = true,

@@ -12,7 +12,12 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Ends an upgrade. */
+/**
+ * Implements {@code tidemark raise-feature-level}, the last step of a rolling upgrade. The feature
+ * level is a cluster-wide number that determines which wire and storage formats nodes may use.
+ * Raising it enables the newest formats that all nodes support, and rules out a rollback to
+ * releases without them.
+ */
 @Command(
     name = "raise-feature-level",
     mixinStandardHelpOptions = true,

@@ -8,7 +8,11 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Takes a lock from its holder, which takes up to 10 s. */
+/**
+ * Implements {@code tidemark release-lock}, with which an operator forcibly releases a distributed
+ * lock whose holder is stuck. The request goes to a node's HTTP management port, and can take up to
+ * 10 seconds if the holder does not respond.
+ */
 @Command(
     name = "release-lock",
     mixinStandardHelpOptions = true,

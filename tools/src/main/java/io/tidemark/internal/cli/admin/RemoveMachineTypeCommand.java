@@ -7,7 +7,11 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Permanently deletes all state machines of a type that no node runs. */
+/**
+ * Implements {@code tidemark remove-machine-type}, which permanently deletes all state machines of
+ * a type that the application has retired. The cluster refuses the request while any node still
+ * runs that type.
+ */
 @Command(
     name = "remove-machine-type",
     mixinStandardHelpOptions = true,

@@ -16,7 +16,14 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Restores a cluster, or one topic, from a backup. */
+/**
+ * Implements {@code tidemark restore}, which restores a backup into an empty cluster, or one topic
+ * under a new name. The nodes do the work; the command starts it through a node's HTTP management
+ * port and shows the progress.
+ *
+ * <p>Further options cancel a restore, resume the timers and other side effects that are paused
+ * after a restore, or accept the loss of partitions instead of restoring them.
+ */
 @Command(
     name = "restore",
     mixinStandardHelpOptions = true,

@@ -8,7 +8,11 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Lets an outbox or a projection pass the event at which it fails. */
+/**
+ * Implements {@code tidemark skip-event}. Outboxes and projections process stored events in order,
+ * so an event that always fails blocks those behind it. With this command, an operator tells one
+ * outbox or projection to skip that event at its next retry.
+ */
 @Command(
     name = "skip-event",
     mixinStandardHelpOptions = true,
@@ -40,7 +44,7 @@ public final class SkipEventCommand implements Callable<Integer> {
   private String id;
 
   @CommandLine.Parameters(index = "2", paramLabel = "N", description = "The sequence number.")
-  private long number;
+  private long sequenceNumber;
 
   @Override
   public Integer call() throws IOException {
@@ -50,9 +54,10 @@ public final class SkipEventCommand implements Callable<Integer> {
                 DashboardApiClient.encode(topic),
                 DashboardApiClient.encode(reader),
                 DashboardApiClient.encode(id),
-                number);
+                sequenceNumber);
     api.call("PUT", call, "skipped");
-    EscapingPrinter.out().printf("%s skips event %s of %s at its next retry%n", reader, number, id);
+    EscapingPrinter.out()
+        .printf("%s skips event %s of %s at its next retry%n", reader, sequenceNumber, id);
     return 0;
   }
 }

@@ -16,7 +16,11 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Prints the first sentence of the dashboard, the problems, and what to do about them. */
+/**
+ * Implements {@code tidemark status}, which fetches the cluster's health report from a node's HTTP
+ * management port, and prints each problem with advice. For scripts, the exit code is 0 if the
+ * cluster is healthy, 1 if it is not, and 3 if the node returns no report.
+ */
 @Command(
     name = "status",
     mixinStandardHelpOptions = true,

@@ -15,7 +15,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** A cluster's status for a terminal. */
+/**
+ * Formats the cluster's health report as the text that {@code tidemark status} prints: a summary,
+ * the problems with advice, a table of nodes, the state machine types, the last backup and recent
+ * events.
+ */
 final class StatusFormatter {
   private static final int EVENTS = 8;
   private static final DateTimeFormatter TIME =
@@ -60,20 +64,20 @@ final class StatusFormatter {
     lines.add("");
     lines.add(levelOf(status));
     lines.add("");
-    for (MachineSummary it : status.machines()) {
+    for (MachineSummary summary : status.machines()) {
       lines.add(
           String.format(
               Locale.ROOT,
               "Machine type '%s': %,d machines, %,d timers, %,d pending, %,d parked; %d of %d partitions led, %d of %d replicas loaded",
-              it.type(),
-              it.machines(),
-              it.timers(),
-              it.pending(),
-              it.parked(),
-              it.led(),
-              it.partitions(),
-              it.loaded(),
-              it.replicas()));
+              summary.type(),
+              summary.machines(),
+              summary.timers(),
+              summary.pending(),
+              summary.parked(),
+              summary.led(),
+              summary.partitions(),
+              summary.loaded(),
+              summary.replicas()));
     }
     if (!status.machines().isEmpty()) {
       lines.add("");
@@ -84,28 +88,28 @@ final class StatusFormatter {
     status.events().stream()
         .limit(EVENTS)
         .forEach(
-            it ->
+            event ->
                 lines.add(
                     "%s %s %s"
                         .formatted(
-                            TIME.format(Instant.ofEpochMilli(it.timeMs())),
-                            it.severity() == Severity.INFO ? " " : "!",
-                            it.text())));
+                            TIME.format(Instant.ofEpochMilli(event.timeMs())),
+                            event.severity() == Severity.INFO ? " " : "!",
+                            event.text())));
     // Clients choose the names of groups, and must not send commands to the terminal with them.
     return lines.stream()
         .map(UntrustedText::escape)
         .collect(Collectors.joining(System.lineSeparator()));
   }
 
-  private static String backupLine(ClusterStatusReport.LastBackup it) {
-    if (it == null) {
+  private static String backupLine(ClusterStatusReport.LastBackup backup) {
+    if (backup == null) {
       return "Backups are off; 'node --backup URL' enables them";
     }
-    String age = QuantityFormatter.duration(it.ageMs());
-    return it.lastCompleteMs() == 0
+    String age = QuantityFormatter.duration(backup.ageMs());
+    return backup.lastCompleteMs() == 0
         ? "No backup has completed yet; backups have been on for " + age
         : "Last complete backup: %s, %s ago"
-            .formatted(TIME.format(Instant.ofEpochMilli(it.lastCompleteMs())), age);
+            .formatted(TIME.format(Instant.ofEpochMilli(backup.lastCompleteMs())), age);
   }
 
   private static String levelOf(ClusterStatusReport status) {

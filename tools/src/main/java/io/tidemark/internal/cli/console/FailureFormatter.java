@@ -5,11 +5,15 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 
-/** Describes a failure for a person at the command line. */
+/**
+ * Turns an exception into a short error message for the command line. It unwraps exceptions that
+ * only repeat their cause, and adds the reason to file system errors, whose message is often just a
+ * path.
+ */
 public final class FailureFormatter {
   private FailureFormatter() {}
 
-  /** The innermost cause says most. */
+  /** Returns the message, without a stack trace. */
   public static String of(Throwable failure) {
     Throwable cause = failure;
     while (cause.getCause() != null

@@ -5,22 +5,26 @@ import java.io.Console;
 import java.io.PrintStream;
 import java.util.function.LongSupplier;
 
-/** Shows how far something is: a bar on a terminal, elsewhere a line now and then. */
+/**
+ * Shows the progress of a long-running command. On a terminal, it redraws a bar in place. If the
+ * output is redirected, it prints a plain line every few seconds instead, so that log files stay
+ * readable.
+ */
 public final class ProgressBar {
   private static final int WIDTH = 30;
   private static final long TERMINAL_NANOS = 100_000_000L;
   private static final long LINE_NANOS = 2_000_000_000L;
 
-  /** Where nothing happens, a line says less often that the program is alive. */
+  /** The longer interval between lines while there is no progress. */
   private static final long UNCHANGED_NANOS = 20_000_000_000L;
 
   private final PrintStream out;
   private final boolean terminal;
   private final LongSupplier nanoTime;
-  private String shown = "";
+  private String shownStep = "";
   private long shownDone;
   private long shownAt;
-  private boolean open;
+  private boolean isLineOpen;
 
   public ProgressBar(PrintStream out, boolean terminal) {
     this(out, terminal, System::nanoTime);
@@ -32,25 +36,25 @@ public final class ProgressBar {
     this.nanoTime = nanoTime;
   }
 
-  /** Standard error: what a program wants to read is on standard output. */
+  /** Writes to standard error, so that scripts can parse the results on standard output. */
   public static ProgressBar onStandardError() {
     return new ProgressBar(System.err, hasTerminal() && System.getenv("TERM") != null);
   }
 
-  public synchronized void show(String what, long done, long all) {
+  public synchronized void show(String what, long done, long total) {
     long now = nanoTime.getAsLong();
-    boolean news = !what.equals(shown);
-    if (!news && now - shownAt < pauseBefore(done)) {
+    boolean isNewStep = !what.equals(shownStep);
+    if (!isNewStep && now - shownAt < pauseBefore(done)) {
       return;
     }
-    shown = what;
+    shownStep = what;
     shownDone = done;
     shownAt = now;
     if (terminal) {
-      int filled = all == 0 ? WIDTH : (int) (WIDTH * done / all);
+      int filled = total == 0 ? WIDTH : (int) (WIDTH * done / total);
       String bar = "#".repeat(filled) + ".".repeat(WIDTH - filled);
       out.print(
-          (news && open ? "\n" : "")
+          (isNewStep && isLineOpen ? "\n" : "")
               + "\r"
               + bar
               + " "
@@ -58,11 +62,11 @@ public final class ProgressBar {
               + " "
               + done
               + "/"
-              + all);
+              + total);
       out.flush();
-      open = true;
+      isLineOpen = true;
     } else {
-      out.println(UntrustedText.escape(what) + ": " + done + " of " + all);
+      out.println(UntrustedText.escape(what) + ": " + done + " of " + total);
     }
   }
 
@@ -79,11 +83,11 @@ public final class ProgressBar {
   }
 
   public synchronized void end() {
-    if (open) {
+    if (isLineOpen) {
       out.println();
-      open = false;
+      isLineOpen = false;
     }
-    shown = "";
+    shownStep = "";
   }
 
   /** Whether a person watches. From JDK 22 to 24, there is a console even when output is piped. */

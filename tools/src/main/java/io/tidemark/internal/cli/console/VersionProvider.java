@@ -3,7 +3,7 @@ package io.tidemark.internal.cli.console;
 import io.tidemark.internal.version.BuildVersion;
 import picocli.CommandLine.IVersionProvider;
 
-/** The answer to {@code --version}. */
+/** Supplies Tidemark's version to picocli, for the {@code --version} option of every command. */
 public final class VersionProvider implements IVersionProvider {
   @Override
   public String[] getVersion() {

@@ -1,5 +1,5 @@
 /**
- * Terminal output that several commands share: progress, the description of a failure, and the
- * version. Start with {@code ProgressBar}.
+ * Contains the terminal output that several commands share: progress bars, error messages, the
+ * version, and text drawings of the logs of replicas.
  */
 package io.tidemark.internal.cli.console;

@@ -7,46 +7,53 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The lines of a file as bytes: split at {@code \n}, nothing trimmed, any bytes. */
+/**
+ * Reads an input file of {@code tidemark demo} line by line, so that each line can be sent as a
+ * record. It splits at {@code \n} without decoding or trimming, so binary files work, too. Overlong
+ * lines are truncated to limit memory use.
+ */
 final class ByteLineReader implements AutoCloseable {
   private static final int BUFFER = 1 << 20;
 
   private final InputStream in;
   private final int maxBytes;
   private final byte[] buffer = new byte[BUFFER];
-  private int at;
+  private int position;
   private int end;
   private long length;
 
   /**
-   * @param maxBytes of a longer line only the length is kept
+   * @param maxBytes the length above which a line is truncated; {@link #length} still reports its
+   *     full size
    */
   ByteLineReader(Path file, int maxBytes) throws IOException {
     this.in = new BufferedInputStream(Files.newInputStream(file), 1);
     this.maxBytes = maxBytes;
   }
 
-  /** The next line, cut to one byte more than allowed; null behind the last one. */
+  /**
+   * Returns the next line, truncated to {@code maxBytes + 1} bytes, or null at the end of the file.
+   */
   byte[] next() throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     length = 0;
-    boolean any = false;
-    while (at < end || fill()) {
-      any = true;
-      int from = at;
-      while (at < end && buffer[at] != '\n') {
-        at++;
+    boolean hasLine = false;
+    while (position < end || fill()) {
+      hasLine = true;
+      int from = position;
+      while (position < end && buffer[position] != '\n') {
+        position++;
       }
-      int found = at - from;
+      int found = position - from;
       length += found;
       int room = maxBytes + 1 - line.size();
       line.write(buffer, from, Math.min(found, room));
-      if (at < end) {
-        at++;
+      if (position < end) {
+        position++;
         return line.toByteArray();
       }
     }
-    return any ? line.toByteArray() : null;
+    return hasLine ? line.toByteArray() : null;
   }
 
   /** The whole length of the line that came last, in bytes. */
@@ -55,7 +62,7 @@ final class ByteLineReader implements AutoCloseable {
   }
 
   private boolean fill() throws IOException {
-    at = 0;
+    position = 0;
     end = Math.max(0, in.read(buffer));
     return end > 0;
   }

@@ -15,7 +15,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
 /**
- * Replicates real input over real nodes, takes one of them down, and checks that nothing is lost.
+ * Implements {@code tidemark demo}, which starts a local cluster, kills a node while writing
+ * records, and checks that no acknowledged record is lost. This class validates the options, and
+ * then runs {@link DemoRun}, {@link DivergenceDemo} for {@code --diverge}, or a benchmark for
+ * {@code --entities}.
  */
 @Command(
     name = "demo",
@@ -117,7 +120,7 @@ public final class DemoCommand implements Callable<Integer> {
                 input,
                 nodes,
                 partitions,
-                AcksOption.parse(acks, this::wrong),
+                AcksOption.parse(acks, this::usageError),
                 fault(),
                 watch,
                 spec.root().userObject().getClass()),
@@ -166,11 +169,11 @@ public final class DemoCommand implements Callable<Integer> {
 
   private void check(boolean holds, String message) {
     if (!holds) {
-      throw wrong(message);
+      throw usageError(message);
     }
   }
 
-  private ParameterException wrong(String message) {
+  private ParameterException usageError(String message) {
     return new ParameterException(spec.commandLine(), message);
   }
 }

@@ -44,7 +44,8 @@ public final class DemoEnvironment {
       return demo.call();
     } catch (Exception e) {
       if (cleaned.get()) {
-        // Interrupted: the process ends when everything is cleaned up, and this is no news.
+        // After Ctrl-C, the shutdown hook stops the nodes, which caused this exception. Wait for
+        // the JVM to exit instead of reporting it.
         new CountDownLatch(1).await();
       }
       keepLogs();
@@ -85,7 +86,7 @@ public final class DemoEnvironment {
     options.addAll(List.of("-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages"));
     options.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
     options.add("-Dtidemark.controller.election-timeout=" + (standsFirst ? 250 : 500) + "ms");
-    // Java refuses to start with two.
+    // The JVM refuses to start if two garbage collectors are selected.
     if (!NodeProcesses.namesCollector(System.getenv("JDK_JAVA_OPTIONS"))) {
       options.add("-XX:+UseSerialGC");
     }

@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Where the demo's input comes from, and where its nodes keep their data. */
+/**
+ * File utilities for {@code tidemark demo}. They find Tidemark's own source files, whose lines are
+ * the default records, and check that the directory chosen for the nodes' data is empty.
+ */
 final class DemoFiles {
   private static final List<String> SOURCES = List.of(".java", ".xml", ".md", ".conf");
 

@@ -5,7 +5,14 @@ import java.util.BitSet;
 import java.util.Locale;
 import java.util.zip.CRC32C;
 
-/** The records that were sent and acknowledged, and the longest wait of each partition. */
+/**
+ * Remembers a hash of every record that {@code tidemark demo} sends, and whether it was
+ * acknowledged, so that {@link DemoVerifier} can detect lost or altered records. This class is
+ * thread-safe.
+ *
+ * <p>It also measures the longest stall, a period in which a partition had outstanding records but
+ * acknowledged none. The demo reports that as the failover time.
+ */
 final class DemoLedger {
   private final long[] hashes;
   private final int partitions;

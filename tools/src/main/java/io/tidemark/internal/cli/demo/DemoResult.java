@@ -10,19 +10,22 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The result of the demo.
+ * The outcome of {@code tidemark demo}, printed as a table or as JSON: how leadership moved, how
+ * long the failover took, and whether records were lost, duplicated or reordered.
  *
- * @param before the partitions before the fault
- * @param after the partitions at the end
- * @param stall where the longest stall was
- * @param failure the first record that was not acknowledged, null when none
+ * @param before the partitions' leaders and replicas before a node was killed
+ * @param after the same at the end of the demo
+ * @param truncated the number of records that replicas truncated to follow a new leader
+ * @param neverSent the number of records that were read but never sent
+ * @param stall describes which partition waited longest for an acknowledgement, and when
+ * @param failure the error of the first record that was not acknowledged, or null
  */
 record DemoResult(
     Figures figures,
     List<PartitionDescription> before,
     List<PartitionDescription> after,
     long truncated,
-    long strange,
+    long neverSent,
     String stall,
     String failure) {
 
@@ -120,7 +123,7 @@ record DemoResult(
         f.lost(),
         f.duplicated(),
         f.reordered(),
-        strange);
+        neverSent);
     String killed = f.killedBroker() < 0 ? "none" : String.valueOf(f.killedBroker());
     out.printf(
         Locale.ROOT,

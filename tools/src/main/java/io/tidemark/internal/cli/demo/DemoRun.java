@@ -29,7 +29,12 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** One run of the demo, from starting the nodes to checking what they have stored. */
+/**
+ * Runs the default scenario of {@code tidemark demo}. It starts the node processes, writes each
+ * input line as a record, and kills a node when half of the records are acknowledged. It then
+ * restarts the node, waits until all replicas are in sync, and has {@link DemoVerifier} read
+ * everything back.
+ */
 final class DemoRun {
   private static final String TOPIC = "demo";
   private static final int REPLICAS = 3;
@@ -37,7 +42,7 @@ final class DemoRun {
   private static final int MAX_WAITING_BYTES = 32 << 20;
   private static final long POLL_MILLIS = 50;
 
-  /** How much is lost in the middle. */
+  /** Selects the nodes that are killed halfway through. */
   enum Fault {
     NONE,
     /** The node that leads most partitions. */
@@ -109,16 +114,19 @@ final class DemoRun {
       restored = false;
       after = await(client.describeTopic(TOPIC));
     }
-    DemoVerifier check = new DemoVerifier(client, after, ledger);
-    check.run(progress);
+    DemoVerifier verifier = new DemoVerifier(client, after, ledger);
+    verifier.run(progress);
     progress.end();
     if (plan.watch()) {
       watchMode.linger();
     }
-    return result(before, after, check, killedBroker, restored);
+    return result(before, after, verifier, killedBroker, restored);
   }
 
-  /** The first node stands for election first, so that it is the one with everything to lose. */
+  /**
+   * Node 1 gets a shorter election timeout, so that it tends to host the controller as well as the
+   * shard coordinator.
+   */
   private static List<String> jvmOptionsOf(int id) {
     return DemoEnvironment.jvmOptions(id == 1);
   }
@@ -126,19 +134,19 @@ final class DemoRun {
   private DemoResult result(
       TopicDescription before,
       TopicDescription after,
-      DemoVerifier check,
+      DemoVerifier verifier,
       int killedBroker,
       boolean restored)
       throws IOException {
     boolean ok =
-        check.lost() == 0
-            && check.duplicated() == 0
-            && check.reordered() == 0
-            && check.strange() == 0
+        verifier.lost() == 0
+            && verifier.duplicated() == 0
+            && verifier.reordered() == 0
+            && verifier.neverSent() == 0
             && ledger.failures() == 0
             && ledger.acked() == ledger.sent()
             && restored
-            && check.replicasIdentical();
+            && verifier.replicasIdentical();
     if (!ok) {
       environment.keepLogs();
     }
@@ -148,26 +156,26 @@ final class DemoRun {
             plan.partitions(),
             ledger.sent() + rejected,
             ledger.acked(),
-            check.read(),
-            check.lost(),
-            check.duplicated(),
-            check.reordered(),
+            verifier.read(),
+            verifier.lost(),
+            verifier.duplicated(),
+            verifier.reordered(),
             rejected,
             killedBroker,
             ledger.longestStallMillis(),
             restored,
-            check.replicasIdentical(),
+            verifier.replicasIdentical(),
             ledger.recordsPerSecond(),
             ok),
         before.partitions(),
         after.partitions(),
-        check.truncated(),
-        check.strange(),
+        verifier.truncated(),
+        verifier.neverSent(),
         ledger.longestStall(),
         ledger.firstFailure());
   }
 
-  /** Those that fit; the others are named while they are sent. */
+  /** Counts the lines that fit into a record. Longer lines are reported later, during sending. */
   private int countRecords() throws IOException {
     int count = 0;
     for (Path file : plan.files()) {
@@ -258,17 +266,19 @@ final class DemoRun {
     }
   }
 
-  /** Once, when nothing more has to be acknowledged before it. */
+  /**
+   * Starts the fault, unless it has started already or acknowledgements are still required first.
+   */
   private void injectFaultAt(int acknowledgedFirst) {
-    if (acknowledgedFirst > 0 || !breaking.compareAndSet(false, true)) {
+    if (acknowledgedFirst > 0 || !faultStarted.compareAndSet(false, true)) {
       return;
     }
-    Thread breaker = new Thread(this::injectFault, "demo-fault");
-    breaker.setDaemon(true);
-    breaker.start();
+    Thread faultThread = new Thread(this::injectFault, "demo-fault");
+    faultThread.setDaemon(true);
+    faultThread.start();
   }
 
-  private final AtomicBoolean breaking = new AtomicBoolean();
+  private final AtomicBoolean faultStarted = new AtomicBoolean();
 
   private void injectFault() {
     try {

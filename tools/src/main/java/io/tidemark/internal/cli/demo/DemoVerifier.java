@@ -14,7 +14,11 @@ import io.tidemark.internal.record.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 
-/** Reads everything back and compares it with the ledger, and the replicas with each other. */
+/**
+ * Performs the final check of {@code tidemark demo}. It reads the whole topic, and compares it with
+ * the sent records in {@link DemoLedger} to count lost, duplicated and reordered records. It also
+ * checks that the replicas of each partition are identical.
+ */
 final class DemoVerifier {
   private final TidemarkClient client;
   private final TopicDescription topic;
@@ -23,7 +27,7 @@ final class DemoVerifier {
   private long lost;
   private long duplicated;
   private long reordered;
-  private long strange;
+  private long neverSent;
   private long truncated;
   private boolean identical = true;
 
@@ -57,7 +61,7 @@ final class DemoVerifier {
           byte[] value = new byte[record.value().remaining()];
           record.value().duplicate().get(value);
           if (!ledger.isRecord(number, partition, value)) {
-            strange++;
+            neverSent++;
           } else if (seen.get((int) number)) {
             duplicated++;
           } else {
@@ -90,7 +94,7 @@ final class DemoVerifier {
     return read;
   }
 
-  /** Acknowledged, and not there. */
+  /** Returns the number of acknowledged records that are missing from the topic. */
   long lost() {
     return lost;
   }
@@ -103,9 +107,9 @@ final class DemoVerifier {
     return reordered;
   }
 
-  /** Read, but never sent. */
-  long strange() {
-    return strange;
+  /** Returns the number of records that were read but match no record that was sent. */
+  long neverSent() {
+    return neverSent;
   }
 
   long truncated() {

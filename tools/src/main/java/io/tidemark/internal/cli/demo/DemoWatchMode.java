@@ -4,7 +4,10 @@ import io.tidemark.internal.cli.console.ProgressBar;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
-/** For {@code demo --watch}: opens the dashboard, and slows the demo down for those who look. */
+/**
+ * Implements {@code tidemark demo --watch}. It opens the dashboard in a browser, and slows the demo
+ * down so that a person can follow the failover there.
+ */
 final class DemoWatchMode {
   /** The node dies after half of this, and starts again at its end. */
   private static final long WRITING_NANOS = TimeUnit.SECONDS.toNanos(24);

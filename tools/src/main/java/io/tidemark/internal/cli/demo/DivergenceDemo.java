@@ -11,7 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Presents the {@link DivergenceTimeline} in a terminal, for {@code demo --diverge}. */
+/**
+ * Implements {@code tidemark demo --diverge}, which shows how replicas truncate uncommitted records
+ * after a leader crash. {@link DivergenceTimeline} drives the cluster, and this class draws the
+ * three logs after each step and prints the final checks.
+ */
 final class DivergenceDemo {
   private final DemoEnvironment environment;
   private final DivergenceTimeline timeline;

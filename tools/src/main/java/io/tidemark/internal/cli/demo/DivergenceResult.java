@@ -1,7 +1,9 @@
 package io.tidemark.internal.cli.demo;
 
 /**
- * The checks at the end of {@code demo --diverge}.
+ * The outcome of {@code tidemark demo --diverge}, which makes replicas truncate their logs after a
+ * leader crash. It says whether the truncation affected any record that had been acknowledged or
+ * consumed.
  *
  * @param lost the acknowledged records that the final log does not have at their offsets
  * @param truncatedButConsumed the records that the consumer received and the final log lacks

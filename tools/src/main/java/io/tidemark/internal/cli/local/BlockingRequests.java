@@ -7,13 +7,19 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Waits for what the cluster answers. */
+/**
+ * Blocks on the results of the asynchronous client API with a timeout, so that the demo and the
+ * benchmarks can be written as sequential code.
+ */
 public final class BlockingRequests {
   private static final long ANSWER_SECONDS = 60;
 
   private BlockingRequests() {}
 
-  /** The answer, or what went wrong. */
+  /**
+   * Returns the result, or throws the unwrapped cause of the failure. It waits for at most a
+   * minute.
+   */
   public static <T> T await(CompletionStage<T> stage) throws Exception {
     try {
       return stage.toCompletableFuture().get(ANSWER_SECONDS, TimeUnit.SECONDS);

@@ -24,7 +24,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** A cluster of {@link NodeProcesses}, and a client of it in this process. */
+/**
+ * Starts a local cluster of {@link NodeProcesses}, and connects a client to it from this JVM. The
+ * demo, the benchmarks and the system tests use it to wait until the nodes have joined or a topic's
+ * replicas are in sync. Such a wait shows its progress, and fails early if a node exits
+ * unexpectedly.
+ */
 public final class ProcessCluster {
   /** The name of actor systems: all nodes of a cluster have it in common, and their clients too. */
   public static final String SYSTEM = "tidemark";
@@ -85,14 +90,16 @@ public final class ProcessCluster {
     return awaitInSync(what, topic, TIMEOUT);
   }
 
-  /** The same, where a lot has to be copied. */
+  /** Waits until all replicas are in sync, with a custom timeout for large topics. */
   public TopicDescription awaitInSync(String what, String topic, Duration timeout)
       throws Exception {
     Set<List<Integer>> started = new HashSet<>();
     return awaitTopic(what, topic, timeout, found -> isRunning(found, started));
   }
 
-  /** Waits until a broker tells what is wanted; fails when a node ends by itself. */
+  /**
+   * Waits until the topic's description meets the condition. Fails if a node exits unexpectedly.
+   */
   public TopicDescription awaitTopic(
       String what, String topic, Predicate<TopicDescription> condition) throws Exception {
     return awaitTopic(what, topic, TIMEOUT, condition);
@@ -106,7 +113,7 @@ public final class ProcessCluster {
         timeout,
         () -> client.describeTopic(topic),
         found -> {
-          progress.show(what, wholePartitions(found), found.partitions().size());
+          progress.show(what, fullyReplicatedPartitions(found), found.partitions().size());
           return condition.test(found);
         });
   }
@@ -154,13 +161,13 @@ public final class ProcessCluster {
   }
 
   /**
-   * @param started partition and broker of each replica that has answered: on a machine with much
-   *     else to do, hardly ever all of them answer in time, one behind the other
+   * @param started the partition and broker ID of each replica that has responded. The set is kept
+   *     between polls, because on a busy host the replicas rarely all respond within one poll
    */
   private boolean isRunning(TopicDescription topic, Set<List<Integer>> started) {
     if (topic.unfenced().size() < nodes.count()
         || topic.partitions().isEmpty()
-        || wholePartitions(topic) < topic.partitions().size()) {
+        || fullyReplicatedPartitions(topic) < topic.partitions().size()) {
       return false;
     }
     for (int partition = 0; partition < topic.partitions().size(); partition++) {
@@ -192,7 +199,7 @@ public final class ProcessCluster {
     }
   }
 
-  private static long wholePartitions(TopicDescription topic) {
+  private static long fullyReplicatedPartitions(TopicDescription topic) {
     return topic.partitions().stream()
         .filter(partition -> partition.leader() != PartitionDescription.NO_LEADER)
         .filter(partition -> partition.isr().size() == partition.replicas().size())

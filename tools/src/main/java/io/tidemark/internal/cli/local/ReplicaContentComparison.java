@@ -19,9 +19,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Compares a partition's replicas, byte for byte, offsets and epochs included. Replicas of a
- * compacted topic remove records at different times, so there it compares the last value of each
- * key. It needs memory for all keys then, and a topic without aborted transactions.
+ * Checks that all replicas of a partition have the same content, as the demo and tests do after a
+ * failover. It reads each replica through the client, and compares hashes of the raw batches,
+ * including offsets and leader epochs.
+ *
+ * <p>Replicas of a compacted topic remove records at different times, so for such a topic it
+ * compares the last value of each key instead. That needs memory for all keys, and works only if
+ * the topic has no aborted transactions.
  */
 public final class ReplicaContentComparison {
   private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -62,13 +66,17 @@ public final class ReplicaContentComparison {
             end,
             batch ->
                 batch.records().stream()
-                    .filter(it -> !batch.isControl() && it.key() != null && it.offset() < end)
+                    .filter(
+                        record ->
+                            !batch.isControl() && record.key() != null && record.offset() < end)
                     .forEach(
-                        it ->
+                        record ->
                             values.compute(
-                                hashOf(it.key()),
+                                hashOf(record.key()),
                                 (key, old) ->
-                                    it.value() == null ? null : it.offset() + hashOf(it.value()))));
+                                    record.value() == null
+                                        ? null
+                                        : record.offset() + hashOf(record.value()))));
     return next < end ? "incomplete at offset " + next : values;
   }
 

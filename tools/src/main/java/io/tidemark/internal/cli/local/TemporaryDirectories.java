@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Directories that come and go with a command. */
+/** Recursively deletes the temporary directory that a demo or benchmark has used for its nodes. */
 public final class TemporaryDirectories {
   private TemporaryDirectories() {}
 

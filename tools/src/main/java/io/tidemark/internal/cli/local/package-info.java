@@ -1,5 +1,5 @@
 /**
- * A cluster of the command line's nodes on this machine, for the demo, the benchmarks and the
- * system tests. Start with {@code ProcessCluster}.
+ * Runs a cluster of {@code tidemark node} processes on this host and checks its replicas, for the
+ * demo, the benchmarks and the system tests. Start with {@code ProcessCluster}.
  */
 package io.tidemark.internal.cli.local;

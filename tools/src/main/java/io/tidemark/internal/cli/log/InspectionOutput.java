@@ -10,9 +10,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** How the log tools tell what they find, in this order for each directory. */
+/**
+ * Prints what {@code tidemark log list}, {@code dump} and {@code verify} find in a node's storage
+ * directory. There is one implementation for text and one for JSON. {@link LogInspectionRun} first
+ * announces each directory, and then passes the contents and a summary of each log in it.
+ */
 interface InspectionOutput {
-  /** What is wanted. */
+  /** The subcommand of {@code tidemark log} that is running. */
   enum Task {
     LIST,
     DUMP,
@@ -20,7 +24,7 @@ interface InspectionOutput {
   }
 
   /**
-   * Which entries of a dump.
+   * Selects the journal entries to dump, by sequence number and optionally by record offset.
    *
    * @param byOffset whether only entries with batches in the range of offsets are wanted
    * @param records whether the records in the batches are wanted
@@ -49,7 +53,10 @@ interface InspectionOutput {
    */
   record Total(int logs, long entries, long bytes, long nanos, int damages, int unsupported) {}
 
-  /** A directory and whose it is; {@code use} says whether it may change meanwhile. */
+  /**
+   * Announces a storage directory and the node that owns it. {@code use} says whether the directory
+   * is in use or was closed cleanly.
+   */
   void directory(String path, Map<String, Object> identity, String use, PartitionNames names);
 
   /** A dump of this persistence id follows. */

@@ -20,7 +20,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** For programs: a line of JSON for each thing; its {@code type} says what it is. */
+/**
+ * Prints the output of {@code tidemark log} with {@code --json}, for scripts. Each directory, log,
+ * snapshot or journal entry becomes one line of JSON, whose field {@code type} says which of these
+ * it is.
+ */
 final class JsonInspectionOutput implements InspectionOutput {
   private static final ObjectMapper MAPPER = new ObjectMapper();
 
@@ -65,56 +69,57 @@ final class JsonInspectionOutput implements InspectionOutput {
   }
 
   @Override
-  public void snapshot(InspectedSnapshot it) {
+  public void snapshot(InspectedSnapshot snapshot) {
     Map<String, Object> fields = line("snapshot");
     fields.put("persistenceId", persistenceId);
-    fields.put("sequenceNr", it.sequenceNr());
-    fields.put("timestamp", it.timestamp());
-    fields.put("file", it.file());
-    fields.put("bytes", it.bytes());
-    fields.put("serializerId", it.serializerId());
-    fields.put("manifest", it.manifest());
-    fields.put("readable", it.readable());
+    fields.put("sequenceNr", snapshot.sequenceNr());
+    fields.put("timestamp", snapshot.timestamp());
+    fields.put("file", snapshot.file());
+    fields.put("bytes", snapshot.bytes());
+    fields.put("serializerId", snapshot.serializerId());
+    fields.put("manifest", snapshot.manifest());
+    fields.put("readable", snapshot.readable());
     print(fields);
   }
 
   @Override
-  public void entry(InspectedEntry it, List<RecordBatch> batches, InspectionOutput.Range range) {
+  public void entry(InspectedEntry entry, List<RecordBatch> batches, InspectionOutput.Range range) {
     Map<String, Object> fields = line("entry");
     fields.put("persistenceId", persistenceId);
-    fields.put("sequenceNr", it.sequenceNr());
-    fields.put("timestamp", it.timestamp());
-    fields.put("file", it.file());
-    fields.put("position", it.position());
-    fields.put("serializerId", it.serializerId());
-    fields.put("manifest", it.manifest());
-    fields.put("payloadBytes", it.payloadBytes());
-    if (!it.event().isEmpty()) {
-      fields.put("event", it.event());
-      fields.putAll(it.fields());
+    fields.put("sequenceNr", entry.sequenceNr());
+    fields.put("timestamp", entry.timestamp());
+    fields.put("file", entry.file());
+    fields.put("position", entry.position());
+    fields.put("serializerId", entry.serializerId());
+    fields.put("manifest", entry.manifest());
+    fields.put("payloadBytes", entry.payloadBytes());
+    if (!entry.event().isEmpty()) {
+      fields.put("event", entry.event());
+      fields.putAll(entry.fields());
       fields.put("batches", batches.stream().map(batch -> batch(batch, range)).toList());
     }
     print(fields);
   }
 
-  private static Map<String, Object> batch(RecordBatch it, InspectionOutput.Range range) {
+  private static Map<String, Object> batch(RecordBatch batch, InspectionOutput.Range range) {
     Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("baseOffset", it.baseOffset());
-    fields.put("lastOffset", it.lastOffset());
-    fields.put("leaderEpoch", it.leaderEpoch());
-    fields.put("producerId", it.producerId());
-    fields.put("producerEpoch", it.producerEpoch());
-    fields.put("baseSequence", it.baseSequence());
-    fields.put("lastSequence", it.lastSequence());
-    fields.put("recordCount", it.recordCount());
-    fields.put("bytes", it.sizeInBytes());
-    fields.put("codec", TextInspectionOutput.codec(it));
-    fields.put("crcOk", it.checksumMatches());
+    fields.put("baseOffset", batch.baseOffset());
+    fields.put("lastOffset", batch.lastOffset());
+    fields.put("leaderEpoch", batch.leaderEpoch());
+    fields.put("producerId", batch.producerId());
+    fields.put("producerEpoch", batch.producerEpoch());
+    fields.put("baseSequence", batch.baseSequence());
+    fields.put("lastSequence", batch.lastSequence());
+    fields.put("recordCount", batch.recordCount());
+    fields.put("bytes", batch.sizeInBytes());
+    fields.put("codec", TextInspectionOutput.codec(batch));
+    fields.put("crcOk", batch.checksumMatches());
     if (range.records()) {
       try {
         // The first pass finds damage, so that the second can decode while it writes.
-        range.recordsOf(it).forEach(record -> {});
-        fields.put("records", range.recordsOf(it).map(JsonInspectionOutput::recordOf).iterator());
+        range.recordsOf(batch).forEach(record -> {});
+        fields.put(
+            "records", range.recordsOf(batch).map(JsonInspectionOutput::recordOf).iterator());
       } catch (CorruptRecordException e) {
         fields.put("unreadable", e.getMessage());
       }
@@ -122,14 +127,14 @@ final class JsonInspectionOutput implements InspectionOutput {
     return fields;
   }
 
-  private static Map<String, Object> recordOf(Record it) {
+  private static Map<String, Object> recordOf(Record record) {
     Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("offset", it.offset());
-    fields.put("timestamp", it.timestamp());
-    putBytes(fields, "key", it.key());
-    putBytes(fields, "value", it.value());
+    fields.put("offset", record.offset());
+    fields.put("timestamp", record.timestamp());
+    putBytes(fields, "key", record.key());
+    putBytes(fields, "value", record.value());
     List<Map<String, Object>> headers = new ArrayList<>();
-    for (Header header : it.headers()) {
+    for (Header header : record.headers()) {
       Map<String, Object> each = new LinkedHashMap<>();
       each.put("key", header.key());
       putBytes(each, "value", header.value());
@@ -155,20 +160,21 @@ final class JsonInspectionOutput implements InspectionOutput {
   }
 
   @Override
-  public void report(LogInspectionReport it, InspectionOutput.Task task) {
+  public void report(LogInspectionReport report, InspectionOutput.Task task) {
     Map<String, Object> fields = line("log");
     fields.put("directory", directory);
-    fields.put("persistenceId", it.persistenceId());
-    names.of(it.persistenceId()).ifPresent(name -> fields.put("partition", name));
-    fields.put("deletedTo", it.deleted());
-    fields.put("highestSequenceNr", it.highest());
-    fields.put("entries", it.entries());
-    fields.put("segments", it.segments());
-    fields.put("bytes", it.bytes());
-    fields.put("unfinishedBytes", it.unfinished());
-    fields.put("recordsWaiting", it.waiting());
-    fields.put("snapshots", it.snapshots());
-    it.offsets()
+    fields.put("persistenceId", report.persistenceId());
+    names.of(report.persistenceId()).ifPresent(name -> fields.put("partition", name));
+    fields.put("deletedTo", report.deleted());
+    fields.put("highestSequenceNr", report.highest());
+    fields.put("entries", report.entries());
+    fields.put("segments", report.segments());
+    fields.put("bytes", report.bytes());
+    fields.put("unfinishedBytes", report.unfinished());
+    fields.put("recordsWaiting", report.waiting());
+    fields.put("snapshots", report.snapshots());
+    report
+        .offsets()
         .ifPresent(
             offsets -> {
               fields.put("logStartOffset", offsets.start());
@@ -179,7 +185,7 @@ final class JsonInspectionOutput implements InspectionOutput {
               }
               fields.put("leaderEpochs", offsets.epochs());
             });
-    fields.put("damages", it.damages());
+    fields.put("damages", report.damages());
     print(fields);
   }
 

@@ -22,7 +22,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
-/** Looks into storage directories. */
+/**
+ * Implements {@code tidemark log}, whose subcommands list, dump and verify the logs in a node's
+ * storage directory. They read the files directly and never change them, so they work on a running
+ * node, a stopped node or a copy. This class defines the options, and {@link LogInspectionRun} does
+ * the work.
+ */
 @Command(
     name = "log",
     mixinStandardHelpOptions = true,

@@ -21,7 +21,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** One run of a log tool over directories; what is damaged in one does not end it. */
+/**
+ * Executes {@code tidemark log list}, {@code dump} or {@code verify}. It reads the selected logs in
+ * each storage directory, and passes the findings to an {@link InspectionOutput}. It continues
+ * after a corrupt log or an unreadable directory, so that one run reports on all of them.
+ */
 final class LogInspectionRun {
   private static final long MIB = 1 << 20;
 
@@ -34,8 +38,8 @@ final class LogInspectionRun {
   private int logs;
   private long entries;
   private long bytes;
-  private long done;
-  private long all;
+  private long bytesRead;
+  private long bytesToVerify;
   private int damages;
   private int unsupported;
 
@@ -107,7 +111,7 @@ final class LogInspectionRun {
         storage.persistenceIds().stream().filter(id -> ids.isEmpty() || ids.contains(id)).toList();
     if (task == Task.VERIFY) {
       for (String id : selected) {
-        all += storage.bytes(id);
+        bytesToVerify += storage.bytes(id);
       }
     }
     for (String id : selected) {
@@ -151,10 +155,11 @@ final class LogInspectionRun {
 
       @Override
       public void read(long more) {
-        done += more;
+        bytesRead += more;
         if (task == Task.VERIFY) {
           // A segment that is looked at twice must not fill the bar beyond its end.
-          progress.show("MiB checked", Math.min(done, all) / MIB, all / MIB);
+          progress.show(
+              "MiB checked", Math.min(bytesRead, bytesToVerify) / MIB, bytesToVerify / MIB);
         }
       }
     };

@@ -16,8 +16,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Readable names for the logs of a node. The files have the topics' ids only; the node's copy of
- * the cluster's metadata has their names.
+ * Translates the persistence IDs of partition logs into names such as {@code orders-0}, for the
+ * output of {@code tidemark log}. A persistence ID contains only the topic's UUID, so this class
+ * reads the topic names from the cluster metadata log in the same storage directory.
  */
 final class PartitionNames {
   private static final Pattern REPLICA = Pattern.compile("([0-9a-f-]{36})-([0-9]{1,9})@[0-9]+");
@@ -25,7 +26,10 @@ final class PartitionNames {
 
   private final Map<UUID, String> topics = new HashMap<>();
 
-  /** Of a damaged log, the names before the damage: its own report says more. */
+  /**
+   * Reads the topic names. If the metadata log is corrupt, it returns the names found before the
+   * damage.
+   */
   static PartitionNames in(StorageInspection storage) throws IOException {
     PartitionNames names = new PartitionNames();
     for (String id : storage.persistenceIds()) {

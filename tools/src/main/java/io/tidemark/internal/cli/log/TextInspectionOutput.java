@@ -24,15 +24,16 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * For people: tables and one line for each thing. Replaces control characters, so that stored data
- * cannot control the terminal.
+ * Prints the output of {@code tidemark log}, which inspects a node's storage directory, as
+ * human-readable tables and lines. It escapes control characters, so that stored data cannot send
+ * commands to the terminal.
  */
 final class TextInspectionOutput implements InspectionOutput {
   private static final int LONGEST_VALUE = 1_000;
   private static final String ROW = "%-21s %-21s %6s %10s %9s %12s  %s%n";
 
   private final EscapingPrinter out;
-  private boolean headed;
+  private boolean hasPrintedHeader;
   private PartitionNames names;
 
   TextInspectionOutput(PrintStream out) {
@@ -48,7 +49,7 @@ final class TextInspectionOutput implements InspectionOutput {
             .map(it -> it.getKey() + " " + it.getValue())
             .collect(Collectors.joining(", "));
     out.println(path + ": " + known + ", " + use);
-    headed = false;
+    hasPrintedHeader = false;
   }
 
   @Override
@@ -58,35 +59,38 @@ final class TextInspectionOutput implements InspectionOutput {
   }
 
   @Override
-  public void snapshot(InspectedSnapshot it) {
+  public void snapshot(InspectedSnapshot snapshot) {
     String what =
-        it.readable()
-            ? "serializer " + it.serializerId() + " manifest " + quoted(it.manifest())
+        snapshot.readable()
+            ? "serializer " + snapshot.serializerId() + " manifest " + quoted(snapshot.manifest())
             : "DAMAGED";
     out.printf(
         "snapshot %s at %s, %s bytes, %s%n",
-        it.sequenceNr(), Instant.ofEpochMilli(it.timestamp()), it.bytes(), what);
+        snapshot.sequenceNr(), Instant.ofEpochMilli(snapshot.timestamp()), snapshot.bytes(), what);
   }
 
   @Override
-  public void entry(InspectedEntry it, List<RecordBatch> batches, InspectionOutput.Range range) {
+  public void entry(InspectedEntry entry, List<RecordBatch> batches, InspectionOutput.Range range) {
     String what =
-        it.event().isEmpty()
-            ? "event of serializer " + it.serializerId() + " manifest " + quoted(it.manifest())
-            : it.event();
+        entry.event().isEmpty()
+            ? "event of serializer "
+                + entry.serializerId()
+                + " manifest "
+                + quoted(entry.manifest())
+            : entry.event();
     String fields =
-        it.fields().entrySet().stream()
+        entry.fields().entrySet().stream()
             .map(field -> " " + field.getKey() + " " + printable(String.valueOf(field.getValue())))
             .collect(Collectors.joining());
     out.printf(
         "%s at %s in %s:%s %s%s, %s bytes%n",
-        it.sequenceNr(),
-        Instant.ofEpochMilli(it.timestamp()),
-        Path.of(it.file()).getFileName(),
-        it.position(),
+        entry.sequenceNr(),
+        Instant.ofEpochMilli(entry.timestamp()),
+        Path.of(entry.file()).getFileName(),
+        entry.position(),
         what,
         fields,
-        it.payloadBytes());
+        entry.payloadBytes());
     for (RecordBatch batch : batches) {
       batch(batch);
       if (range.records()) {
@@ -95,21 +99,21 @@ final class TextInspectionOutput implements InspectionOutput {
     }
   }
 
-  private void batch(RecordBatch it) {
+  private void batch(RecordBatch batch) {
     out.printf(
         "  batch offsets %s..%s epoch %s producer %s/%s sequence %s..%s records %s bytes %s codec"
             + " %s crc %s%n",
-        it.baseOffset(),
-        it.lastOffset(),
-        it.leaderEpoch(),
-        it.producerId(),
-        it.producerEpoch(),
-        it.baseSequence(),
-        it.lastSequence(),
-        it.recordCount(),
-        it.sizeInBytes(),
-        codec(it),
-        it.checksumMatches() ? "ok" : "WRONG");
+        batch.baseOffset(),
+        batch.lastOffset(),
+        batch.leaderEpoch(),
+        batch.producerId(),
+        batch.producerEpoch(),
+        batch.baseSequence(),
+        batch.lastSequence(),
+        batch.recordCount(),
+        batch.sizeInBytes(),
+        codec(batch),
+        batch.checksumMatches() ? "ok" : "WRONG");
   }
 
   static String codec(RecordBatch batch) {
@@ -123,9 +127,9 @@ final class TextInspectionOutput implements InspectionOutput {
   private void records(RecordBatch batch, InspectionOutput.Range range) {
     try {
       for (Iterator<Record> all = range.recordsOf(batch).iterator(); all.hasNext(); ) {
-        Record it = all.next();
+        Record record = all.next();
         StringBuilder headers = new StringBuilder();
-        for (Header header : it.headers()) {
+        for (Header header : record.headers()) {
           headers
               .append(' ')
               .append(quoted(header.key()))
@@ -134,10 +138,10 @@ final class TextInspectionOutput implements InspectionOutput {
         }
         out.printf(
             "    %s at %s key %s value %s%s%n",
-            it.offset(),
-            Instant.ofEpochMilli(it.timestamp()),
-            value(it.key()),
-            value(it.value()),
+            record.offset(),
+            Instant.ofEpochMilli(record.timestamp()),
+            value(record.key()),
+            value(record.value()),
             headers.isEmpty() ? "" : " headers" + headers);
       }
     } catch (CorruptRecordException e) {
@@ -146,37 +150,37 @@ final class TextInspectionOutput implements InspectionOutput {
   }
 
   @Override
-  public void report(LogInspectionReport it, InspectionOutput.Task task) {
+  public void report(LogInspectionReport report, InspectionOutput.Task task) {
     if (task == InspectionOutput.Task.LIST) {
-      row(it);
+      row(report);
     } else if (task == InspectionOutput.Task.DUMP) {
-      it.offsets().ifPresent(this::epochs);
+      report.offsets().ifPresent(this::epochs);
     }
-    if (it.unfinished() > 0) {
+    if (report.unfinished() > 0) {
       out.printf(
           "%s: %s bytes behind sequence number %s are an unfinished write, which the next start"
               + " truncates%n",
-          named(it.persistenceId()), it.unfinished(), it.highest());
+          named(report.persistenceId()), report.unfinished(), report.highest());
     }
-    if (it.waiting() > 0) {
+    if (report.waiting() > 0) {
       out.printf(
           "%s: %s records wait in write-ahead files; the next start writes them to the log%n",
-          named(it.persistenceId()), it.waiting());
+          named(report.persistenceId()), report.waiting());
     }
-    for (Damaged damaged : it.damages()) {
+    for (Damaged damaged : report.damages()) {
       out.printf(
           "%s: DAMAGED at sequence number %s, %s at position %s: %s%n",
-          named(it.persistenceId()),
+          named(report.persistenceId()),
           damaged.sequenceNr(),
           damaged.file(),
           damaged.position(),
           printable(damaged.what()));
     }
-    if (!it.damages().isEmpty()) {
+    if (!report.damages().isEmpty()) {
       out.printf(
           "%s: a broker replaces a replica's log as soon as another replica is in sync; restore any"
               + " other log from a copy of the directory%n",
-          named(it.persistenceId()));
+          named(report.persistenceId()));
     }
   }
 
@@ -187,8 +191,8 @@ final class TextInspectionOutput implements InspectionOutput {
   }
 
   /** The persistence id is the last column: it may be long. */
-  private void row(LogInspectionReport it) {
-    if (!headed) {
+  private void row(LogInspectionReport report) {
+    if (!hasPrintedHeader) {
       out.printf(
           ROW,
           "sequence numbers",
@@ -198,27 +202,32 @@ final class TextInspectionOutput implements InspectionOutput {
           "snapshots",
           "bytes",
           "persistence id");
-      headed = true;
+      hasPrintedHeader = true;
     }
-    String numbers = it.entries() == 0 ? "none" : it.deleted() + 1 + ".." + it.highest();
-    String offsets = it.offsets().map(o -> o.start() + ".." + (o.end() - 1)).orElse("-");
+    String numbers =
+        report.entries() == 0 ? "none" : report.deleted() + 1 + ".." + report.highest();
+    String offsets = report.offsets().map(o -> o.start() + ".." + (o.end() - 1)).orElse("-");
     String epoch =
-        it.offsets()
+        report
+            .offsets()
             .filter(o -> !o.epochs().isEmpty())
             .map(o -> String.valueOf(o.epochs().get(o.epochs().size() - 1).epoch()))
             .orElse("-");
     out.printf(
         ROW,
         numbers,
-        it.offsets().filter(o -> o.start() == o.end()).map(o -> "none").orElse(offsets),
+        report.offsets().filter(o -> o.start() == o.end()).map(o -> "none").orElse(offsets),
         epoch,
-        it.entries(),
-        it.snapshots(),
-        it.bytes(),
-        named(it.persistenceId()));
+        report.entries(),
+        report.snapshots(),
+        report.bytes(),
+        named(report.persistenceId()));
   }
 
-  /** As Kafka's leader-epoch-checkpoint files are. */
+  /**
+   * Prints the log's offsets, and its leader epochs in the format of Kafka's
+   * leader-epoch-checkpoint file.
+   */
   private void epochs(LogInspectionReport.Offsets offsets) {
     out.printf(
         "log start offset %s, log end offset %s, high watermark %s%n",

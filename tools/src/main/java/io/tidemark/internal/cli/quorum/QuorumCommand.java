@@ -11,7 +11,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
-/** Mends the part that a node's directory has in the controller quorum. */
+/**
+ * Implements {@code tidemark quorum}, whose subcommands edit the controller quorum's log in the
+ * storage directory of a stopped node. This class contains {@code repair}, which replaces a
+ * corrupt, impossibly high election epoch that keeps the node out of the quorum. The other
+ * subcommands are {@link QuorumRecoverCommand} and {@link QuorumForkCommand}.
+ */
 @Command(
     name = "quorum",
     mixinStandardHelpOptions = true,

@@ -35,8 +35,14 @@ import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /**
- * A {@link ForcedQuorumRecovery} under a new cluster ID. The copies may be of different times, so
- * they cannot simply go on as a quorum.
+ * Implements {@code tidemark quorum fork}, which turns copies of a cluster's storage directories
+ * into an independent cluster, for example for staging. The copies get a new cluster ID, so that
+ * they cannot write to the original's backups.
+ *
+ * <p>The copies may have been taken at different times, so they cannot safely continue as a
+ * controller quorum. The copy with the newest metadata therefore becomes the only voter, through a
+ * {@link ForcedQuorumRecovery}. Records that exist only in tiered storage are copied to the new
+ * cluster's folder in the object store.
  */
 @CommandLine.Command(
     name = "fork",
@@ -113,7 +119,8 @@ final class QuorumForkCommand implements Callable<Integer> {
       try (StoredQuorumLog log = copies.get(i).node().openQuorumLog()) {
         MetadataImage image = log.image();
         StorageDirectory directory = log.storage().directory();
-        // The others lose their votes with their IDs, and recognise the survivor by its ID.
+        // The other copies get new directory IDs, so they no longer count as voters. The surviving
+        // voter keeps its ID, by which the others recognize it.
         boolean survives = into == null && i == copies.size() - 1;
         directory.fork(survives ? directory.directoryId() : UUID.randomUUID(), cluster, generation);
         if (survives) {
@@ -149,7 +156,10 @@ final class QuorumForkCommand implements Callable<Integer> {
     }
   }
 
-  /** Not the later objects: the original has other records at those offsets. */
+  /**
+   * Copies the objects with the records that the directory no longer has locally. Later objects are
+   * left out, because the two clusters will have different records at those offsets.
+   */
   private void copyObjects(CopiedDirectory copy, UUID cluster) {
     if (copy.tiered().isEmpty()) {
       return;
@@ -170,7 +180,8 @@ final class QuorumForkCommand implements Callable<Integer> {
                         cover.isComplete(),
                         "%s lacks some of its records; check the URL, or take a newer copy"
                             .formatted(store.urlOf(from.path())));
-                // The marks say that the original's retention has deleted the first records since.
+                // Also copy the empty marker objects, which record that the original's retention
+                // has since deleted the first records.
                 Stream.concat(
                         listing.names().stream().filter(it -> it.bytes() == 0),
                         cover.upTo(cover.end()).stream())

@@ -15,7 +15,14 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 
-/** Runs a {@link ForcedQuorumRecovery} on the directory of a stopped node. */
+/**
+ * Implements {@code tidemark quorum recover}, the last resort when a majority of the controller
+ * quorum's voters is permanently lost and no controller can be elected.
+ *
+ * <p>It makes one stopped node the only voter, by applying a {@link ForcedQuorumRecovery} to its
+ * storage directory. Metadata changes that this node had not received are lost, so without {@code
+ * --force} the command only prints what is at risk.
+ */
 @CommandLine.Command(
     name = "recover",
     mixinStandardHelpOptions = true,
@@ -83,7 +90,7 @@ final class QuorumRecoverCommand implements Callable<Integer> {
         .println("Later changes of topics, ACLs and settings are lost, if there were any.");
     EscapingPrinter.out()
         .println("Each partition continues with the longest log that its replicas report.");
-    List<String> whole = new ArrayList<>();
+    List<String> inSync = new ArrayList<>();
     List<String> behind = new ArrayList<>();
     List<String> elsewhere = new ArrayList<>();
     image
@@ -92,11 +99,11 @@ final class QuorumRecoverCommand implements Callable<Integer> {
             (partition, state) -> {
               boolean isComplete = state.isr().contains(id) || state.elr().contains(id);
               List<String> incomplete = state.replicas().contains(id) ? behind : elsewhere;
-              (isComplete ? whole : incomplete)
+              (isComplete ? inSync : incomplete)
                   .add(image.nameOf(partition) + " on nodes " + state.replicas());
             });
     EscapingPrinter.out()
-        .println("Partitions that were in sync here, as far as this node knows: " + whole.size());
+        .println("Partitions that were in sync here, as far as this node knows: " + inSync.size());
     list("Partitions that were not in sync here, and may lose their last records", behind);
     list(
         "Partitions without a replica here, which stay offline if their nodes are lost", elsewhere);

@@ -7,7 +7,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import picocli.CommandLine;
 
-/** The argument of the commands that change the directory of a stopped node. */
+/**
+ * The {@code DIR} argument of the {@code tidemark quorum} commands, which edit a node's cluster
+ * metadata offline. Before it opens the metadata log, it checks that the path is a storage
+ * directory, that it contains such a log, and that no running node is using it.
+ */
 final class StoppedNodeDirectory {
   @CommandLine.Spec(CommandLine.Spec.Target.MIXEE)
   private CommandLine.Model.CommandSpec spec;

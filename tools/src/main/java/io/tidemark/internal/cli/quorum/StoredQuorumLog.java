@@ -29,10 +29,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
 /**
- * The metadata log in the directory of a stopped node.
+ * Gives the {@code tidemark quorum} commands blocking read and write access to the cluster metadata
+ * log of a stopped node.
  *
- * <p>It opens the directory as the node would: with its lock, its recovery and its journal. So it
- * cannot run beside the node, and it leaves what a node can read.
+ * <p>It starts a local actor system, and opens the directory with the same lock, crash recovery and
+ * journal as a node. It therefore cannot run at the same time as the node, and everything that it
+ * writes is in a format that the node can read.
  */
 public final class StoredQuorumLog implements AutoCloseable {
   private static final int READ_BYTES = 1 << 20;

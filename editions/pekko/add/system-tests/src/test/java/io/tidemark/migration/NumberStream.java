@@ -25,7 +25,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * A writer for each partition sends rising numbers, and a consumer group reads and commits them.
+ * The topic workload of {@link RollingMigrationTest}. One producer per partition writes increasing
+ * numbers while a consumer group reads them, so that the test can check that every acknowledged
+ * record was consumed exactly once and in order.
  */
 final class NumberStream {
   static final String TOPIC = "numbers";

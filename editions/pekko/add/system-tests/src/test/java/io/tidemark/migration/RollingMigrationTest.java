@@ -27,8 +27,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The steps of docs/how-to/pekko.md, with three node processes under load. The clients run on
- * Pekko. The nodes' logs stay in {@code target/migration*}.
+ * Checks that a cluster of three node processes can move from Akka to Pekko and back by rolling
+ * restarts, as docs/how-to/pekko.md describes, without losing or duplicating writes. The clients
+ * run on Pekko throughout. The nodes' logs are kept in {@code target/migration*}.
  */
 @Tag("long")
 class RollingMigrationTest {

@@ -2,7 +2,11 @@ package io.tidemark.multijvm;
 
 import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 
-/** Where messages are dropped, seen from a node. */
+/**
+ * The constants with which multi-JVM tests drop a node's outgoing messages, its incoming messages,
+ * or both. This file replaces the Akka version, because Pekko defines the constants in another
+ * class.
+ */
 @SuppressWarnings("deprecation")
 final class Directions {
   static final ThrottlerTransportAdapter.Direction SEND = io.tidemark.cluster.internal.Directions.SEND;

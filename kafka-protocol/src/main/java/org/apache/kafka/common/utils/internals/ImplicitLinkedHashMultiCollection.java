@@ -14,10 +14,14 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection.Element;
 
 /**
- * The entries of a keyed list in a request or a response, in their order. Adding takes constant
- * time, whatever keys a client chooses. The index exists only after the first search.
+ * Replaces Kafka's class of the same name in this module's shaded copy of {@code kafka-clients}.
+ * Kafka's generated messages use it for lists whose entries have a key, such as topics by name.
  *
- * @param <E> its hash code covers only its key
+ * <p>The original is a hash table, so a client could stall the network thread by sending keys with
+ * equal hash codes. This version appends entries to a list in constant time, and builds an index
+ * only at the first lookup.
+ *
+ * @param <E> the type of the entries, whose hash code covers only their key
  */
 public class ImplicitLinkedHashMultiCollection<E extends Element> extends AbstractCollection<E> {
   private final List<E> entries = new ArrayList<>();

@@ -3,8 +3,9 @@ package io.tidemark.cluster.internal;
 import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 
 /**
- * Where tests drop messages. Java's compiler cannot name these objects, which are nested twice in
- * Scala.
+ * Gives Java code the constants with which Pekko's test transport selects the traffic to drop:
+ * outgoing, incoming or both. They are doubly nested Scala objects that the Java compiler cannot
+ * name, so this class loads them by reflection.
  */
 @SuppressWarnings("deprecation")
 public final class Directions {

@@ -11,10 +11,14 @@ import org.apache.pekko.remote.RemoteTransport;
 import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 import scala.jdk.javaapi.FutureConverters;
 
-/** Drops messages between actor systems, by Pekko's own transport for tests. */
+/**
+ * Simulates network partitions between the actor systems that {@link InProcessNodes} runs in a
+ * test's JVM. It uses the test mode of the Artery transport, which can drop all messages to and
+ * from a given address.
+ */
 @SuppressWarnings("deprecation")
 final class ArteryNetworkPartitions {
-  /** Without this setting, nothing is dropped. */
+  /** The setting that must be enabled for Artery to drop messages. */
   static final String TEST_MODE = "pekko.remote.artery.advanced.test-mode";
 
   private ArteryNetworkPartitions() {}
