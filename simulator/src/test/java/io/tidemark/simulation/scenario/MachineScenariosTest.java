@@ -887,7 +887,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m26_compaction_renews_the_checkpoints_of_leaders_and_followers() {
+  void compaction_renews_the_checkpoints_of_leaders_and_followers() {
     assertCaught(
         Mutant.CHECKPOINT_OUTLIVES_COMPACTION,
         mutant -> {
@@ -930,7 +930,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m26_a_checkpoint_of_another_log_is_not_used() {
+  void a_checkpoint_of_another_log_is_not_used() {
     assertCaught(
         Mutant.CHECKPOINT_OF_OTHER_LOG,
         mutant ->
@@ -942,7 +942,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m26_a_checkpoint_of_replaced_records_is_not_used() {
+  void a_checkpoint_of_replaced_records_is_not_used() {
     assertCaught(
         Mutant.CHECKPOINT_OF_OTHER_HISTORY,
         mutant ->
@@ -965,7 +965,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m26_a_checkpoint_does_not_hide_unreadable_state_machines_after_a_rollback() {
+  void a_checkpoint_does_not_hide_unreadable_state_machines_after_a_rollback() {
     assertCaught(
         Mutant.CHECKPOINT_OF_OTHER_CODE,
         mutant -> {
@@ -982,7 +982,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m26_older_code_notices_unreadable_events_after_its_checkpoint_and_remembers_them() {
+  void older_code_notices_unreadable_events_after_its_checkpoint_and_remembers_them() {
     startWithVersion2(Mutant.NONE);
     SimulatedNode node = follower();
     sim.machines.versions.put(node.id, 1);
