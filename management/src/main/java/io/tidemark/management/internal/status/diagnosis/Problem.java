@@ -101,7 +101,7 @@ public record Problem(
     UNDER_MIN_ISR(Severity.CRITICAL, "Bring back the missing replicas. Producers retry meanwhile."),
     MACHINES_NOT_STARTED(
         Severity.WARNING,
-        "Start the type on each node, with Machines.init. If it is no longer used, delete its topic."),
+        "Start the type on each node, with Machines.init. If it is no longer used, run 'tidemark remove-machine-type'."),
     MACHINES_BLOCKED(
         Severity.WARNING,
         "A handler or a serializer does not return. Take a thread dump, and restart the node."),
@@ -123,7 +123,7 @@ public record Problem(
     BACKUP_FAILED(
         Severity.WARNING,
         "The controller retries, and the leaders upload lost objects again. 'tidemark backup' tries at once, and shows what it waits for."),
-    SINGLE_NODE(Severity.WARNING, "Start two more nodes. Replicas and votes follow by themselves."),
+    SINGLE_NODE(Severity.WARNING, "List three nodes in tidemark.controller.voters, restart this node, and start the other two. Replicas and votes then follow by themselves."),
     TOO_FEW_VOTERS(
         Severity.WARNING,
         "Run three nodes with storage. They get votes by themselves, unless you have removed a voter: then call TidemarkAdmin.addVoter."),
