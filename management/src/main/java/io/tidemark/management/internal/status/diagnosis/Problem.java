@@ -123,7 +123,9 @@ public record Problem(
     BACKUP_FAILED(
         Severity.WARNING,
         "The controller retries, and the leaders upload lost objects again. 'tidemark backup' tries at once, and shows what it waits for."),
-    SINGLE_NODE(Severity.WARNING, "List three nodes in tidemark.controller.voters, restart this node, and start the other two. Replicas and votes then follow by themselves."),
+    SINGLE_NODE(
+        Severity.WARNING,
+        "List three nodes in tidemark.controller.voters, restart this node, and start the other two. Replicas and votes then follow by themselves."),
     TOO_FEW_VOTERS(
         Severity.WARNING,
         "Run three nodes with storage. They get votes by themselves, unless you have removed a voter: then call TidemarkAdmin.addVoter."),
