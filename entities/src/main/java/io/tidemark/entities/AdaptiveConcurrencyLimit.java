@@ -1,9 +1,12 @@
 package io.tidemark.entities;
 
 /**
- * How many calls may be sent at a time: enough to keep the entities busy, and so few that they wait
- * only briefly in mailboxes. Like TCP Vegas, it compares the latency with the lowest one seen. All
- * times are monotonic, in nanoseconds.
+ * Computes how many requests {@code EntityCalls} may have in flight to entities at a time.
+ *
+ * <p>Too few requests leave the entities idle, while too many wait in mailboxes, where they can no
+ * longer be rejected. Like TCP Vegas, this class compares the current latency with the lowest one
+ * seen, takes the difference for queueing time, and adjusts the limit to keep that time short. All
+ * times are monotonic nanoseconds.
  */
 final class AdaptiveConcurrencyLimit {
   private static final int MIN = 16;
@@ -16,33 +19,34 @@ final class AdaptiveConcurrencyLimit {
   private int limit = FIRST;
 
   /** The mean latency without a queue; 0 until it is known. */
-  private long base;
+  private long baseLatency;
 
   /**
-   * An eighth of the calls' time-out. Load also adds latency that is no queue, such as larger
-   * commits. With too little room for that, the limit would sink until the entities are idle.
+   * The queueing time to tolerate, which is an eighth of the requests' timeout within fixed bounds.
+   * Load also adds latency without any queue, for example through larger commits. With too little
+   * room for that, the limit would sink until the entities are idle.
    */
   private long allowedWait = MIN_WAIT;
 
   private long shortestTimeout = Long.MAX_VALUE;
-  private long beganAt;
+  private long intervalStart;
   private long answers;
-  private long latencies;
-  private long inFlights;
+  private long latencySum;
+  private long inFlightSum;
 
   int get() {
     return limit;
   }
 
   long baseLatency() {
-    return base;
+    return baseLatency;
   }
 
   long targetLatency() {
-    return base + base / 2 + allowedWait;
+    return baseLatency + baseLatency / 2 + allowedWait;
   }
 
-  /** No answer comes in time, so the mailboxes must drain. */
+  /** Drops the limit to its minimum after a timeout, so that the mailboxes can drain. */
   void timedOut() {
     limit = MIN;
     endInterval();
@@ -52,17 +56,17 @@ final class AdaptiveConcurrencyLimit {
    * @param inFlight when the call was sent. With a later count, the limit would oscillate
    */
   void answered(long latency, long timeout, int inFlight, long now) {
-    beganAt = answers++ == 0 ? now : beganAt;
+    intervalStart = answers++ == 0 ? now : intervalStart;
     shortestTimeout = Math.min(shortestTimeout, timeout);
-    latencies += latency;
-    inFlights += inFlight;
-    if (now - beganAt < INTERVAL) {
+    latencySum += latency;
+    inFlightSum += inFlight;
+    if (now - intervalStart < INTERVAL) {
       return;
     }
-    long mean = Math.max(1, latencies / answers);
-    double meanInFlight = (double) inFlights / answers;
-    // With so few calls, a higher latency is no queue: the entities or their disks are slower.
-    base = base == 0 || meanInFlight <= MIN ? mean : Math.min(base, mean);
+    long mean = Math.max(1, latencySum / answers);
+    double meanInFlight = (double) inFlightSum / answers;
+    // With so few requests nothing queues, so a higher latency means slower entities or disks.
+    baseLatency = baseLatency == 0 || meanInFlight <= MIN ? mean : Math.min(baseLatency, mean);
     allowedWait = Math.max(MIN_WAIT, Math.min(MAX_WAIT, shortestTimeout / 8));
     double factor = Math.min(2, (double) targetLatency() / mean);
     limit = Math.max(factor < 1 ? MIN : limit, Math.min(MAX, (int) (meanInFlight * factor)));
@@ -72,7 +76,7 @@ final class AdaptiveConcurrencyLimit {
   private void endInterval() {
     shortestTimeout = Long.MAX_VALUE;
     answers = 0;
-    latencies = 0;
-    inFlights = 0;
+    latencySum = 0;
+    inFlightSum = 0;
   }
 }

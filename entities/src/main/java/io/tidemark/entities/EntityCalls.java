@@ -40,7 +40,7 @@ public final class EntityCalls {
   private final Executor sends;
   private final Executor callbacks;
   private final EntityRequestQueue queue = new EntityRequestQueue();
-  private final PerEntitySequencer order = new PerEntitySequencer();
+  private final PerEntitySequencer sequencer = new PerEntitySequencer();
   private final long origin = System.nanoTime();
   private boolean isTicking;
   private boolean hasEnded;
@@ -130,7 +130,10 @@ public final class EntityCalls {
     private final Function<Duration, CompletionStage<R>> ask;
     private final long caller = pool.currentTask();
 
-    /** From then on the result may have callbacks, which must not run under the lock. */
+    /**
+     * Whether the caller has the result. It may then have callbacks, which must not run under the
+     * lock.
+     */
     private boolean isReturned;
 
     Call(String entityId, Duration timeout, Function<Duration, CompletionStage<R>> ask) {
@@ -140,7 +143,7 @@ public final class EntityCalls {
 
     @Override
     void start() {
-      order
+      sequencer
           .run(entityId, () -> CompletableFuture.supplyAsync(this::send, sends))
           .thenCompose(reply -> reply)
           .whenCompleteAsync((reply, failure) -> ended(this), sends)

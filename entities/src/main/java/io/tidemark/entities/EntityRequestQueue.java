@@ -11,10 +11,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The pure core of {@code EntityCalls}. Entities take turns, so a busy one holds up only its own
- * calls. All times are monotonic, in nanoseconds.
+ * Decides when {@code EntityCalls} sends a request to an entity, and when it rejects the request
+ * instead.
  *
- * <p>Invariant: a call is either started or refused, once. Those of one entity start in order.
+ * <p>A request in an overloaded entity's mailbox still runs after its caller has given up. Requests
+ * beyond the {@link AdaptiveConcurrencyLimit} therefore wait here, on the caller's node, and are
+ * rejected when a reply could no longer arrive in time. Entities are served round-robin, so a busy
+ * entity delays only its own requests. All times are monotonic nanoseconds.
+ *
+ * <p>Invariant: each request is either started or rejected, exactly once, and the requests to one
+ * entity start in the order in which they were added.
  */
 final class EntityRequestQueue {
   private static final int MAX_WAITING = 100_000;
@@ -22,7 +28,7 @@ final class EntityRequestQueue {
   private static final long LATE_NANOS = 500_000_000;
   private static final long PROBE_NANOS = 200_000_000;
 
-  /** Its methods must not call the queue. */
+  /** A request to an entity. Its methods must not call back into the queue. */
   abstract static class Call {
     final String entityId;
     final long timeout;
@@ -36,7 +42,7 @@ final class EntityRequestQueue {
       this.deadline = now + timeout;
     }
 
-    /** Report its end with {@link EntityRequestQueue#ended}. */
+    /** Sends the request. Report its completion with {@link EntityRequestQueue#ended}. */
     abstract void start();
 
     abstract void refuse(ErrorCode error, String reason);
@@ -52,14 +58,14 @@ final class EntityRequestQueue {
     }
   }
 
-  private final AdaptiveConcurrencyLimit places = new AdaptiveConcurrencyLimit();
+  private final AdaptiveConcurrencyLimit concurrencyLimit = new AdaptiveConcurrencyLimit();
   private final AdmissionControl admission = new AdmissionControl(true);
   private final Map<String, Entity> entities = new HashMap<>();
 
-  /** Their first calls wait only for a place. */
+  /** The entities whose next request waits only for a slot within the concurrency limit. */
   private final Set<Entity> ready = new LinkedHashSet<>();
 
-  private final Set<Call> placed = new LinkedHashSet<>();
+  private final Set<Call> holdingSlots = new LinkedHashSet<>();
   private int waiting;
 
   /** The latest start of a call that was answered in time. */
@@ -71,7 +77,7 @@ final class EntityRequestQueue {
     Entity entity = entityOf(call);
     admission.arrived(waiting, waiting);
     if (now >= probeAt) {
-      freePlaces(now);
+      freeOverdueSlots(now);
     }
     long ahead = Math.min(waiting, (entity.waiting.size() + 1L) * (ready.size() + 1) - 1);
     if (waiting >= MAX_WAITING && ahead > 0) {
@@ -88,12 +94,13 @@ final class EntityRequestQueue {
 
   void ended(Call call, long now) {
     if (now < call.deadline) {
-      places.answered(now - call.startedAt, call.timeout, call.inFlight, now);
+      concurrencyLimit.answered(now - call.startedAt, call.timeout, call.inFlight, now);
       // Only the wait in this queue counts, because some commands are slow by nature.
-      admission.answered(call.startedAt - call.deadline + call.timeout, places.baseLatency(), now);
+      admission.answered(
+          call.startedAt - call.deadline + call.timeout, concurrencyLimit.baseLatency(), now);
       newestAnswered = Math.max(newestAnswered, call.startedAt);
-      // A call that has timed out keeps its place, because it may still be in a mailbox.
-      placed.remove(call);
+      // A request that has timed out keeps its slot, because it may still be in a mailbox.
+      holdingSlots.remove(call);
     }
     Entity entity = entityOf(call);
     entity.open--;
@@ -107,7 +114,7 @@ final class EntityRequestQueue {
 
   /** Call it every 50 ms while calls wait. */
   void timePassed(long now) {
-    freePlaces(now);
+    freeOverdueSlots(now);
     for (Entity entity : List.copyOf(entities.values())) {
       waiting -= entity.waiting.size();
       entity.waiting.removeIf(it -> shed(it, 0, now));
@@ -118,24 +125,27 @@ final class EntityRequestQueue {
   }
 
   /**
-   * A late call gives up its place when a newer one is answered, or unavailable entities would stop
-   * the others. Without such an answer all entities may be slow, so only a few calls probe them.
+   * Frees the slot of an overdue request once a newer request has been answered, so that
+   * unavailable entities cannot block the others. Without such an answer, all entities may be slow,
+   * and only an occasional request is let through as a probe.
    */
-  private void freePlaces(long now) {
-    placed.removeIf(it -> isLate(it, now) && it.startedAt < newestAnswered);
+  private void freeOverdueSlots(long now) {
+    holdingSlots.removeIf(it -> isLate(it, now) && it.startedAt < newestAnswered);
     if (now < probeAt) {
       return;
     }
     probeAt = now + PROBE_NANOS;
-    List<Call> late = placed.stream().takeWhile(it -> isLate(it, now)).toList();
+    List<Call> late = holdingSlots.stream().takeWhile(it -> isLate(it, now)).toList();
     if (!late.isEmpty() && now >= late.get(0).deadline) {
-      places.timedOut();
+      concurrencyLimit.timedOut();
     }
-    late.stream().limit(Math.max(0, placed.size() + 1 - places.get())).forEach(placed::remove);
+    late.stream()
+        .limit(Math.max(0, holdingSlots.size() + 1 - concurrencyLimit.get()))
+        .forEach(holdingSlots::remove);
   }
 
   private boolean isLate(Call call, long now) {
-    return now - call.startedAt >= LATE_NANOS + 2 * places.targetLatency();
+    return now - call.startedAt >= LATE_NANOS + 2 * concurrencyLimit.targetLatency();
   }
 
   void refuseAll(ErrorCode error, String reason) {
@@ -157,7 +167,7 @@ final class EntityRequestQueue {
       return true;
     }
     boolean isTooLate =
-        call.deadline - now < Math.min(call.timeout / 2, 3 * places.targetLatency());
+        call.deadline - now < Math.min(call.timeout / 2, 3 * concurrencyLimit.targetLatency());
     if (isTooLate) {
       call.refuse(
           admission.hasBacklog(now) && admission.skipped(now)
@@ -180,7 +190,7 @@ final class EntityRequestQueue {
   }
 
   private void startCalls(long now) {
-    while (placed.size() < places.get() && !ready.isEmpty()) {
+    while (holdingSlots.size() < concurrencyLimit.get() && !ready.isEmpty()) {
       Entity entity = ready.iterator().next();
       ready.remove(entity);
       Call call = entity.waiting.remove();
@@ -188,8 +198,8 @@ final class EntityRequestQueue {
       if (!shed(call, 0, now)) {
         entity.open++;
         call.startedAt = now;
-        placed.add(call);
-        call.inFlight = placed.size();
+        holdingSlots.add(call);
+        call.inFlight = holdingSlots.size();
         call.start();
       }
       changed(entity);

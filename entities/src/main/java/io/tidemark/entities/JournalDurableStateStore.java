@@ -33,8 +33,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Akka's store of durable states, with its queries. These emit only the newest revision of a state,
- * and a deletion for a purge.
+ * The Akka Persistence plugin that stores the state of {@code DurableStateBehavior} entities in
+ * Tidemark's replicated journal, and answers queries for state changes by tag or by slices. Queries
+ * skip revisions that have already been superseded, and report a purged (completely erased) entity
+ * as deleted.
  */
 final class JournalDurableStateStore
     implements DurableStateUpdateStore<Object>,
@@ -43,26 +45,26 @@ final class JournalDurableStateStore
         DurableStateStoreBySliceQuery<Object> {
   private final ActorSystem<?> system;
   private final JournalStores stores;
-  private final DurableStateOperations calls;
+  private final DurableStateOperations operations;
 
   private final PayloadSerialization payloads;
 
   JournalDurableStateStore(JournalStores stores) {
     this.system = stores.system();
     this.stores = stores;
-    this.calls = new DurableStateOperations(stores);
+    this.operations = new DurableStateOperations(stores);
 
     this.payloads = new PayloadSerialization(system);
   }
 
   @Override
   public CompletionStage<GetObjectResult<Object>> getObject(String id) {
-    return calls.get(id);
+    return operations.get(id);
   }
 
   @Override
   public CompletionStage<Done> upsertObject(String id, long revision, Object value, String tag) {
-    return calls.put(id, revision, value, tag);
+    return operations.put(id, revision, value, tag);
   }
 
   @Override
@@ -73,7 +75,7 @@ final class JournalDurableStateStore
 
   @Override
   public CompletionStage<Done> deleteObject(String id, long revision) {
-    return calls.delete(id, revision);
+    return operations.delete(id, revision);
   }
 
   @Override
@@ -87,12 +89,12 @@ final class JournalDurableStateStore
   }
 
   private Source<DurableStateChange<Object>, NotUsed> byTag(
-      String tag, Offset from, QueryMode reach) {
+      String tag, Offset from, QueryMode mode) {
     return select(
         ScanFilter.of(IndexKey.tag(StreamId.Kind.STATE, tag)),
         from,
-        reach,
-        it -> it.tag().equals(tag));
+        mode,
+        state -> state.tag().equals(tag));
   }
 
   @Override
@@ -116,8 +118,8 @@ final class JournalDurableStateStore
   }
 
   private Source<DurableStateChange<Object>, NotUsed> select(
-      ScanFilter filter, Offset from, QueryMode reach, Predicate<State> matches) {
-    return new OffsetQuery(stores, filter, from, reach)
+      ScanFilter filter, Offset from, QueryMode mode, Predicate<State> matches) {
+    return new OffsetQuery(stores, filter, from, mode)
         .source(
             () -> {
               LatestRevisionLoader newest = new LatestRevisionLoader(stores);
@@ -138,13 +140,14 @@ final class JournalDurableStateStore
     if (found.isEmpty()) {
       return List.of();
     }
-    State it = found.get();
+    State state = found.get();
     String id = entry.id().persistenceId();
-    if (it.value().isEmpty()) {
-      return List.of(at -> new DeletedDurableState<>(id, it.revision(), at, it.timestamp()));
+    if (state.value().isEmpty()) {
+      return List.of(at -> new DeletedDurableState<>(id, state.revision(), at, state.timestamp()));
     }
-    Object value = payloads.read(id, it.value().get());
-    return List.of(at -> new UpdatedDurableState<>(id, it.revision(), value, at, it.timestamp()));
+    Object value = payloads.read(id, state.value().get());
+    return List.of(
+        at -> new UpdatedDurableState<>(id, state.revision(), value, at, state.timestamp()));
   }
 
   @Override

@@ -4,11 +4,15 @@ import akka.serialization.SerializerWithStringManifest;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
 
-/** Lets projections store a {@link JournalOffset}. {@code tidemark-journal.conf} binds it. */
+/**
+ * The Akka serializer for {@link JournalOffset}, the position of a query in the replicated journal.
+ * Akka Projections need it to save that position in their offset store and resume from it after a
+ * restart.
+ */
 final class JournalOffsetSerializer extends SerializerWithStringManifest {
   private static final String VERSION = "1";
 
-  /** Made by Akka. */
+  /** Called by Akka through reflection. */
   public JournalOffsetSerializer() {}
 
   /** Two digits: the JDBC offset store has four characters for the ID, a colon and the manifest. */

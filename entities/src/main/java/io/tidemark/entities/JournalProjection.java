@@ -50,7 +50,10 @@ import java.util.function.Function;
 public final class JournalProjection {
   static final String ENTITY_TYPE = "tidemark-projection";
 
-  /** Also counts those that do not match. A save is a record, too, so few must not cause one. */
+  /**
+   * How many irrelevant records may pass before the offset is saved. Saving appends a record
+   * itself, so saving after each one would keep an idle journal growing forever.
+   */
   private static final int MAX_UNSAVED_RECORDS = 1_000;
 
   private record Progress(JournalOffset offset, boolean hasEvents) {}
@@ -61,10 +64,10 @@ public final class JournalProjection {
   private final JournalStores stores;
   private final String name;
 
-  /** Shows a migration which events the projection needs. */
+  /** The tag of the stored offset, which tells a journal migration the projection's entity type. */
   private final String tag;
 
-  private final EventHandlerRunner<?, Done> handling;
+  private final EventHandlerRunner<?, Done> runner;
   private final SharedKillSwitch running = KillSwitches.shared("projection");
   private final Source<Object, NotUsed> stream;
 
@@ -72,12 +75,12 @@ public final class JournalProjection {
       ReplicatedJournal journal,
       String name,
       String entityType,
-      EventHandlerRunner<?, Done> handling) {
+      EventHandlerRunner<?, Done> runner) {
     this.tag = JournalStores.PROJECTION_PREFIX + entityType;
     this.journal = journal;
     this.stores = journal.stores();
     this.name = name;
-    this.handling = handling;
+    this.runner = runner;
     this.stream =
         ReaderRestarter.forEver("Projection " + ReaderRestarter.uniqueName(stores, name), this::run)
             .<Object>map(saved -> saved)
@@ -123,14 +126,16 @@ public final class JournalProjection {
     ReplicatedJournal journal = ReplicatedJournal.get(system, configPath);
     String unique = ReaderRestarter.uniqueName(journal.stores(), name);
 
-    EventHandlerRunner<E, Done> handling =
+    EventHandlerRunner<E, Done> runner =
         new EventHandlerRunner<>(
             journal.stores(),
             "projection/" + name,
             entityType,
             JournalStores.isAfterMigration(configPath),
-            it -> ForeignStages.detach(handler.apply(it)).thenApply(done -> Done.getInstance()));
-    JournalProjection projection = new JournalProjection(journal, name, entityType, handling);
+            envelope ->
+                ForeignStages.detach(handler.apply(envelope))
+                    .thenApply(done -> Done.getInstance()));
+    JournalProjection projection = new JournalProjection(journal, name, entityType, runner);
     ProjectionSlot slot = journal.stores().projectionSlot(name);
     if (!slot.occupy(projection.stream)) {
       throw new IllegalStateException(
@@ -165,7 +170,7 @@ public final class JournalProjection {
   public CompletionStage<Done> stop() {
     stores.projectionSlot(name).vacate(stream);
     running.shutdown();
-    return stores.pool().deliver(handling.invoker().stop());
+    return stores.pool().deliver(runner.invoker().stop());
   }
 
   /**
@@ -188,7 +193,7 @@ public final class JournalProjection {
    *     JournalException} if the projection is not failing at this event
    */
   public CompletionStage<Done> skip(String persistenceId, long sequenceNr) {
-    return handling.skip(persistenceId, sequenceNr);
+    return runner.skip(persistenceId, sequenceNr);
   }
 
   private Source<Saved, NotUsed> run() {
@@ -212,25 +217,32 @@ public final class JournalProjection {
     return Source.from(start.offset().starts().entrySet())
         .flatMapMerge(
             JournalTopic.MAX_PARTITIONS,
-            it -> handling.partition(it.getKey(), it.getValue().position()))
+            partitionStart ->
+                runner.partition(partitionStart.getKey(), partitionStart.getValue().position()))
         .scan(
             new Progress(start.offset(), false),
-            (before, it) ->
-                new Progress(before.offset().with(it.partition(), it.after(), 0), it.hasRecord()))
+            (before, handled) ->
+                new Progress(
+                    before.offset().with(handled.partition(), handled.after(), 0),
+                    handled.hasRecord()))
         .batch(
             MAX_UNSAVED_RECORDS,
             it -> it,
             (older, newer) -> new Progress(newer.offset(), older.hasEvents() || newer.hasEvents()))
         .foldAsync(
             start,
-            (saved, it) ->
-                it.hasEvents()
-                        || it.offset().records() - saved.offset().records() >= MAX_UNSAVED_RECORDS
-                    ? save(saved.revision(), it.offset())
+            (saved, progress) ->
+                progress.hasEvents()
+                        || progress.offset().records() - saved.offset().records()
+                            >= MAX_UNSAVED_RECORDS
+                    ? save(saved.revision(), progress.offset())
                     : CompletableFuture.completedFuture(saved));
   }
 
-  /** The revision fences an instance on another node. */
+  /**
+   * Saves the offset. The revision check fails if an instance on another node has saved one
+   * meanwhile.
+   */
   private CompletionStage<Saved> save(long revision, JournalOffset offset) {
     JournalOffsetSerializer codec = new JournalOffsetSerializer();
     SerializedPayload bytes =
@@ -238,12 +250,14 @@ public final class JournalProjection {
             codec.identifier(), codec.manifest(offset), ByteBuffer.wrap(codec.toBinary(offset)));
     long now = System.currentTimeMillis();
     return stores
-        .call(it -> it.states().put(ENTITY_TYPE + "|" + name, revision + 1, now, tag, bytes))
+        .call(
+            started ->
+                started.states().put(ENTITY_TYPE + "|" + name, revision + 1, now, tag, bytes))
         .thenApply(done -> new Saved(revision + 1, offset));
   }
 
   private CompletionStage<Optional<State>> stored() {
-    return stores.call(it -> it.states().get(ENTITY_TYPE + "|" + name));
+    return stores.call(started -> started.states().get(ENTITY_TYPE + "|" + name));
   }
 
   private static Optional<Offset> offsetIn(Optional<State> state) {

@@ -9,13 +9,17 @@ import akka.persistence.state.DurableStateStoreProvider;
 import com.typesafe.config.Config;
 import io.tidemark.entities.internal.journal.JournalStores;
 
-/** Gives Akka the queries and the store of durable states. Applications do not need this class. */
+/**
+ * The factory through which Akka Persistence creates the replicated journal's query plugin and
+ * durable state store, for both the Java and the Scala API. Akka instantiates it from the plugins'
+ * configuration, so applications never use it directly.
+ */
 final class JournalProvider implements ReadJournalProvider, DurableStateStoreProvider {
   private final ActorSystem<?> system;
   private final JournalStores stores;
   private final String pluginId;
 
-  /** Made by Akka. */
+  /** Called by Akka through reflection. */
   public JournalProvider(ExtendedActorSystem system, Config settings, String pluginId) {
     this.system = Adapter.toTyped(system);
     this.pluginId = pluginId;

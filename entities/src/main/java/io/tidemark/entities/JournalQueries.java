@@ -155,12 +155,12 @@ public final class JournalQueries
     return byTag(tag, offset, QueryMode.LIVE);
   }
 
-  private Source<EventEnvelope, NotUsed> byTag(String tag, Offset offset, QueryMode reach) {
+  private Source<EventEnvelope, NotUsed> byTag(String tag, Offset offset, QueryMode mode) {
     return select(
             ScanFilter.of(IndexKey.tag(StreamId.Kind.EVENTS, tag)),
             offset,
-            reach,
-            it -> it.tags().contains(tag))
+            mode,
+            event -> event.tags().contains(tag))
         .map(JournalQueries::untyped);
   }
 
@@ -185,9 +185,9 @@ public final class JournalQueries
   }
 
   private <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> select(
-      ScanFilter filter, Offset offset, QueryMode reach, Predicate<StoredEvent> matches) {
+      ScanFilter filter, Offset offset, QueryMode mode, Predicate<StoredEvent> matches) {
     SharedJournalReader reader = SharedJournalReader.of(stores);
-    return new OffsetQuery(stores, filter, offset, reach)
+    return new OffsetQuery(stores, filter, offset, mode)
         .source(
             () ->
                 found ->
@@ -270,8 +270,9 @@ public final class JournalQueries
         events,
         end ->
             sources.later(
-                it ->
-                    it.snapshots()
+                started ->
+                    started
+                        .snapshots()
                         .load(id, range)
                         .thenApply(
                             found -> {
@@ -362,10 +363,15 @@ public final class JournalQueries
                 .thenApply(found -> found.orElseThrow(() -> new NoSuchElementException(missing))));
   }
 
-  private static EventEnvelope untyped(akka.persistence.query.typed.EventEnvelope<Object> it) {
+  private static EventEnvelope untyped(
+      akka.persistence.query.typed.EventEnvelope<Object> envelope) {
     EventEnvelope plain =
         new EventEnvelope(
-            it.offset(), it.persistenceId(), it.sequenceNr(), it.event(), it.timestamp());
-    return it.getEventMetaData().map(plain::withMetadata).orElse(plain);
+            envelope.offset(),
+            envelope.persistenceId(),
+            envelope.sequenceNr(),
+            envelope.event(),
+            envelope.timestamp());
+    return envelope.getEventMetaData().map(plain::withMetadata).orElse(plain);
   }
 }

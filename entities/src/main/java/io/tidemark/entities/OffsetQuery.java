@@ -15,15 +15,25 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** A query by tag or by slices, whose elements have a {@link JournalOffset}. */
-record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMode reach) {
-  /** The elements of a record, each with the same index in each run. Null ones are left out. */
+/**
+ * Builds the stream for a persistence query by tag or by slices, and gives each element the {@link
+ * JournalOffset} from which the query can resume.
+ *
+ * <p>One record in the log can yield several elements, for example all events of a {@code
+ * persistAll}. An offset therefore also counts the elements already emitted from the last record,
+ * and a resumed query skips exactly those.
+ */
+record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMode mode) {
+  /**
+   * Converts a record into elements. An element must have the same index whenever the record is
+   * read, because offsets refer to it. Null marks an element that is not emitted.
+   */
   interface Elements<T> {
     CompletionStage<List<Function<Offset, T>>> of(ScanResult found);
   }
 
   /**
-   * @param elements gives one for each run
+   * @param elements creates a converter for each materialization
    */
   <T> Source<T, NotUsed> source(Supplier<Elements<T>> elements) {
 
@@ -33,19 +43,21 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMo
         .elements(
             filter,
             start.starts(),
-            reach,
+            mode,
             () -> {
-              Elements<T> own = elements.get();
-              AtomicReference<JournalOffset> at = new AtomicReference<>(start);
+              Elements<T> converter = elements.get();
+              AtomicReference<JournalOffset> position = new AtomicReference<>(start);
               return found ->
-                  own.of(found)
+                  converter
+                      .of(found)
                       .thenApply(
                           all ->
                               withOffsets(
                                   all,
                                   found,
-                                  at.getAndUpdate(
-                                      it -> it.with(found.partition(), found.after(), 0))));
+                                  position.getAndUpdate(
+                                      previous ->
+                                          previous.with(found.partition(), found.after(), 0))));
             });
   }
 

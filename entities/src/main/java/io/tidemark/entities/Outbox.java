@@ -143,16 +143,16 @@ public final class Outbox {
       ProducerSettings<K, V> producer,
       Function<EventEnvelope<E>, List<ProducerRecord<K, V>>> messages) {
     JournalOutboxLog log = logOf(system, configPath, name);
-    var handling =
+    var runner =
         new EventHandlerRunner<E, List<ProducerRecord<ByteBuffer, ByteBuffer>>>(
             log.stores(),
             "outbox/" + name,
             entityType,
             !configPath.endsWith(".query"),
-            it ->
+            envelope ->
                 CompletableFuture.completedFuture(
-                    checked(messages.apply(it), producer, log.system())));
-    return new Outbox(log, it -> log.read(it, handling), handling::skip, handling.invoker())
+                    checked(messages.apply(envelope), producer, log.system())));
+    return new Outbox(log, it -> log.read(it, runner), runner::skip, runner.invoker())
         .keepRunning(producer);
   }
 
@@ -181,8 +181,8 @@ public final class Outbox {
       ProducerSettings<K, V> producer,
       BiFunction<String, E, List<ProducerRecord<K, V>>> messages) {
     MachineOutboxLog log = new MachineOutboxLog(StartedMachineType.of(machines), name);
-    // A snapshot may replace events at once, so the holds precede this node's next commands.
-    // The stream repeats them, and reports a failure.
+    // A snapshot makes earlier events removable at once, so set the compaction limits before this
+    // node sends further commands. The stream sets them again, and reports any failure.
     new CompactionLimitUpdater(log).holdAll(0);
     BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> convert =
         (id, event) -> checked(messages.apply(id, (E) event), producer, log.system());
@@ -319,14 +319,14 @@ public final class Outbox {
   }
 
   private Source<Long, NotUsed> run(ProducerSettings<ByteBuffer, ByteBuffer> producer) {
-    CompactionLimitUpdater holds = new CompactionLimitUpdater(log);
+    CompactionLimitUpdater compactionLimits = new CompactionLimitUpdater(log);
     return Source.completionStage(
-            holds
+            compactionLimits
                 .holdAll(0)
                 .thenCompose(held -> Node.of(log.system()).whenReleased())
                 .thenCompose(released -> log.client()))
         .mapError(CompletionException.class, FailureCauses::cause)
-        .flatMapConcat(client -> holds.follow(publish(client, producer)));
+        .flatMapConcat(client -> compactionLimits.follow(publish(client, producer)));
   }
 
   private Source<PartitionOffset, NotUsed> publish(
@@ -354,9 +354,9 @@ public final class Outbox {
         .apply(owned)
         .via(owned.whileOwned())
         .mapConcat(
-            it ->
-                owned.readUpTo(it.offset(), it.epoch()).stream()
-                    .map(offset -> new Transactional.Envelope<>(it.messages(), offset))
+            read ->
+                owned.readUpTo(read.offset(), read.epoch()).stream()
+                    .map(offset -> new Transactional.Envelope<>(read.messages(), offset))
                     .toList());
   }
 }

@@ -102,12 +102,14 @@ public final class ReplicatedJournal {
         .pool()
         .deliver(
             stores.call(
-                it ->
-                    it.states()
+                started ->
+                    started
+                        .states()
                         .get(persistenceId)
                         .thenCompose(
                             state ->
-                                it.events()
+                                started
+                                    .events()
                                     .purge(
                                         persistenceId,
                                         state.map(JournalRecord.State::tag).orElse("")))
@@ -137,10 +139,11 @@ public final class ReplicatedJournal {
         .pool()
         .deliver(
             stores.call(
-                it ->
-                    it.events()
+                started ->
+                    started
+                        .events()
                         .head(persistenceId)
-                        .thenCompose(head -> past.of(it, head, emptyState))));
+                        .thenCompose(head -> past.of(started, head, emptyState))));
   }
 
   /**
@@ -176,7 +179,7 @@ public final class ReplicatedJournal {
         .pool()
         .deliver(
             stores
-                .call(it -> it.events().lastEventOffset(persistenceId, passesDeletions))
+                .call(started -> started.events().lastEventOffset(persistenceId, passesDeletions))
                 .thenCompose(
                     last ->
                         Source.tick(Duration.ZERO, POLL, last)

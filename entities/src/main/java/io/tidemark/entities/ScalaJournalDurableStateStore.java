@@ -17,8 +17,9 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * {@link JournalDurableStateStore} for Akka's Scala API, which every {@code DurableStateBehavior}
- * uses.
+ * Adapts {@link JournalDurableStateStore}, Tidemark's durable state plugin, to Akka's Scala
+ * interfaces. Java applications need it too, because {@code DurableStateBehavior} always calls the
+ * Scala API internally.
  */
 record ScalaJournalDurableStateStore(JournalDurableStateStore states, Persistence persistence)
     implements DurableStateUpdateStore<Object>,

@@ -47,7 +47,7 @@ import java.util.stream.Stream;
  */
 public final class TidemarkMetrics implements MeterBinder {
   private final Node node;
-  private final ClusterMonitor watch;
+  private final ClusterMonitor monitor;
   private final MemoryBudget memory;
   private final List<MeterRegistry> registries = new ArrayList<>();
   private final List<Consumer<ClusterMonitor.Snapshot>> updates = new ArrayList<>();
@@ -57,7 +57,7 @@ public final class TidemarkMetrics implements MeterBinder {
   public TidemarkMetrics(Tidemark node) {
     this.node = Node.of(node.system());
     this.memory = MemoryBudgetExtension.of(node.system());
-    this.watch = ClusterMonitor.get(node.system());
+    this.monitor = ClusterMonitor.get(node.system());
   }
 
   /**
@@ -67,7 +67,7 @@ public final class TidemarkMetrics implements MeterBinder {
   @Override
   public synchronized void bindTo(MeterRegistry registry) {
     if (registries.isEmpty()) {
-      watch.onSnapshot(listener);
+      monitor.onSnapshot(listener);
     }
     registries.add(registry);
     bindNode(registry);
@@ -92,7 +92,7 @@ public final class TidemarkMetrics implements MeterBinder {
    * @return a stage that completes when the meters have been removed
    */
   public synchronized CompletionStage<Done> stop() {
-    watch.removeListener(listener);
+    monitor.removeListener(listener);
     updates.clear();
     for (MeterRegistry registry : registries) {
       registry.getMeters().stream()
@@ -115,7 +115,7 @@ public final class TidemarkMetrics implements MeterBinder {
         registry,
         "feature.level",
         "The cluster's feature level",
-        it -> it.broker().image().versions().level().number());
+        self -> self.broker().image().versions().level().number());
     Gauge.builder("tidemark.feature.level.supported", BuildVersion.CURRENT, BuildVersion::maxLevel)
         .description("The highest feature level of this node's version")
         .tag("version", BuildVersion.CURRENT.version())
@@ -124,45 +124,45 @@ public final class TidemarkMetrics implements MeterBinder {
         registry,
         "ready",
         "1 when the controller has accepted this node",
-        it -> it.isReady() ? 1 : 0);
+        self -> self.isReady() ? 1 : 0);
     gauge(
         registry,
         "controller.active",
         "1 on the active controller",
-        it -> it.isController() ? 1 : 0);
+        self -> self.isController() ? 1 : 0);
     gauge(
         registry,
         "backup.age.seconds",
         "Age of the last complete backup; NaN while backups are off",
-        it -> {
-          long ageMs = it.broker().image().backups().status().ageMs(System.currentTimeMillis());
+        self -> {
+          long ageMs = self.broker().image().backups().status().ageMs(System.currentTimeMillis());
           return ageMs < 0 ? Double.NaN : ageMs / 1_000.0;
         });
     gauge(
         registry,
         "voter.awaiting.promotion",
         "1 while this node is meant to vote, but cannot",
-        it -> it.awaitsVote() ? 1 : 0);
+        self -> self.awaitsVote() ? 1 : 0);
     gauge(
         registry,
         "voters.available",
         "Voters that run with the directory that has their vote",
-        it -> it.isController() ? it.availableVoters() : 0);
+        self -> self.isController() ? self.availableVoters() : 0);
     gauge(
         registry,
         "partitions.reassigning",
         "Partitions whose replicas move",
-        it -> it.isController() ? ClusterHealth.moving(it.broker().image()) : 0);
+        self -> self.isController() ? ClusterHealth.moving(self.broker().image()) : 0);
     gauge(
         registry,
         "leaders",
         "Partitions that this node leads",
-        it -> ClusterHealth.ledBy(it.brokerId(), it.broker().image()));
+        self -> ClusterHealth.ledBy(self.brokerId(), self.broker().image()));
     gauge(
         registry,
         "replicas",
         "Replicas on this node",
-        it -> ClusterHealth.replicasOn(it.brokerId(), it.broker().image()));
+        self -> ClusterHealth.replicasOn(self.brokerId(), self.broker().image()));
   }
 
   private void bindCluster(MeterRegistry registry) {
@@ -192,14 +192,14 @@ public final class TidemarkMetrics implements MeterBinder {
         registry,
         name,
         description,
-        it ->
+        self ->
             value.applyAsLong(
                 ClusterHealth.of(
-                    it.broker().image(),
+                    self.broker().image(),
                     leader ->
                         leader == PartitionState.NO_LEADER
-                            ? it.isController()
-                            : leader == it.brokerId())));
+                            ? self.isController()
+                            : leader == self.brokerId())));
   }
 
   private void cluster(
@@ -211,7 +211,8 @@ public final class TidemarkMetrics implements MeterBinder {
         registry,
         name,
         description,
-        it -> it.isController() ? value.applyAsLong(ClusterHealth.of(it.broker().image())) : 0);
+        self ->
+            self.isController() ? value.applyAsLong(ClusterHealth.of(self.broker().image())) : 0);
   }
 
   private void gauge(
@@ -239,18 +240,18 @@ public final class TidemarkMetrics implements MeterBinder {
   private void event(
       MeterRegistry registry, String name, String description, ClusterHistory.Kind... kinds) {
     FunctionCounter.builder(
-            "tidemark." + name, watch, it -> Stream.of(kinds).mapToLong(it::count).sum())
+            "tidemark." + name, monitor, it -> Stream.of(kinds).mapToLong(it::count).sum())
         .description(description)
         .register(registry);
   }
 
-  /** Each surviving node sees each fail-over, so take the maximum of these, not their sum. */
+  /** Each surviving node sees each failover, so take the maximum of these, not their sum. */
   private void bindFailovers(MeterRegistry registry) {
     FunctionTimer.builder(
             "tidemark.entities.failovers",
             node.failovers(),
             FailoverHistory::count,
-            it -> it.totalDowntime().toNanos(),
+            history -> history.totalDowntime().toNanos(),
             TimeUnit.NANOSECONDS)
         .description("Failovers of entities, and how long the entities were unavailable")
         .register(registry);
@@ -261,7 +262,7 @@ public final class TidemarkMetrics implements MeterBinder {
         registry,
         "downtime.seconds",
         "Time without the entities",
-        it -> it.downtime().toMillis() / 1e3);
+        failover -> failover.downtime().toMillis() / 1e3);
   }
 
   private void lastFailover(
@@ -273,6 +274,7 @@ public final class TidemarkMetrics implements MeterBinder {
         registry,
         "entities.last.failover." + name,
         description + " in the last failover",
-        it -> it.failovers().recent().stream().mapToDouble(value).findFirst().orElse(Double.NaN));
+        self ->
+            self.failovers().recent().stream().mapToDouble(value).findFirst().orElse(Double.NaN));
   }
 }

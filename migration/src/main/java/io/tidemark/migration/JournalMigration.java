@@ -213,7 +213,7 @@ public final class JournalMigration {
   private final ActorSystem<?> system;
   private final MigrationPlan plan;
   private final Consumer<Progress> listener;
-  private @Nullable MigrationRunner rounds;
+  private @Nullable MigrationRunner runner;
 
   private JournalMigration(ActorSystem<?> system, MigrationPlan plan, Consumer<Progress> listener) {
     this.system = system;
@@ -296,8 +296,8 @@ public final class JournalMigration {
    */
   public CompletionStage<Progress> catchUp() {
     return step(
-        it -> {
-          it.catchUp();
+        activeRunner -> {
+          activeRunner.catchUp();
           return List.of();
         });
   }
@@ -322,34 +322,34 @@ public final class JournalMigration {
   }
 
   synchronized boolean isPartial() {
-    return rounds().isPartial();
+    return openRunner().isPartial();
   }
 
   private CompletionStage<Progress> step(Function<MigrationRunner, List<String>> work) {
     return onOwnThread(
         () -> {
           synchronized (this) {
-            List<String> projections = work.apply(rounds());
-            return progressOf(rounds().counts(), projections);
+            List<String> projections = work.apply(openRunner());
+            return progressOf(openRunner().counts(), projections);
           }
         });
   }
 
-  private MigrationRunner rounds() {
-    if (rounds == null) {
-      rounds = new MigrationRunner(system, plan, it -> listener.accept(progressOf(it, List.of())));
+  private MigrationRunner openRunner() {
+    if (runner == null) {
+      runner = new MigrationRunner(system, plan, it -> listener.accept(progressOf(it, List.of())));
     }
-    return rounds;
+    return runner;
   }
 
-  private static Progress progressOf(MigrationRunner.Counts it, List<String> projections) {
+  private static Progress progressOf(MigrationRunner.Counts counts, List<String> projections) {
     return new MigrationProgress(
-        it.entities(),
-        it.allEntities(),
-        it.events(),
-        it.copiedEvents(),
-        it.snapshots(),
-        it.states(),
+        counts.entities(),
+        counts.allEntities(),
+        counts.events(),
+        counts.copiedEvents(),
+        counts.snapshots(),
+        counts.states(),
         projections);
   }
 

@@ -156,9 +156,9 @@ public final class MigrationCommand {
             .accepting(
                 Stream.of(Risk.values())
                     .filter(
-                        it ->
+                        risk ->
                             options.contains(
-                                "--" + it.name().toLowerCase(Locale.ROOT).replace('_', '-')))
+                                "--" + risk.name().toLowerCase(Locale.ROOT).replace('_', '-')))
                     .toArray(Risk[]::new));
     if (!valuesOf("@").isEmpty()) {
       chosen = chosen.withPersistenceIds(ids);
@@ -234,8 +234,8 @@ public final class MigrationCommand {
   }
 
   /**
-   * Events stay as they are stored, and the old application keeps most of its database's
-   * connections.
+   * Removes the event adapters, so that events are compared as stored, and shrinks the connection
+   * pools, so that the running application keeps most of the database's connections.
    */
   private static Config adjusted(Config config, Plugins plugins) {
     Config result = config;
@@ -256,12 +256,12 @@ public final class MigrationCommand {
         .withoutPath(plugins.journal() + ".event-adapter-bindings");
   }
 
-  private void show(Progress it) {
+  private void show(Progress progress) {
     if (System.nanoTime() - shownAt > PAUSE_NANOS) {
       shownAt = System.nanoTime();
       out.printf(
           "%s events are copied; %s of %s entities are checked%n",
-          it.copiedEvents(), it.entities(), it.allEntities());
+          progress.copiedEvents(), progress.entities(), progress.allEntities());
     }
   }
 }

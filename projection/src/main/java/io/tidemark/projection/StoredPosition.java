@@ -8,12 +8,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last record that a projection is done with, as its store of offsets has it: {@code 41@3/} and
- * the topic's ID. The epoch and the ID may be missing.
+ * The position of the last record that an Akka Projection has processed in a partition, in the text
+ * form that goes into the offset store: {@code OFFSET@LEADER_EPOCH/TOPIC_ID}.
  *
- * @param offset from 0
- * @param leaderEpoch −1 when it is not known
- * @param topicId null when it is not known
+ * <p>An offset alone would point at a different record after an unclean leader election, or after
+ * the topic was recreated. The optional leader epoch and topic ID let the projection detect both
+ * cases when it resumes.
+ *
+ * @param leaderEpoch -1 if unknown
+ * @param topicId null if unknown
  */
 record StoredPosition(long offset, int leaderEpoch, @Nullable UUID topicId) {
   private static final int UNKNOWN = -1;

@@ -7,20 +7,19 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * A liveness check for Akka Management. {@code tidemark-node.conf} registers it.
- *
- * <p>It fails once this node has failed, and needs a restart. It does not fail while the node waits
- * for other nodes.
+ * The liveness check for Akka Management, which tells an orchestrator such as Kubernetes to restart
+ * this node after a fatal failure. It keeps passing while the node merely waits for other nodes,
+ * because a restart would not help then.
  */
 public final class LivenessCheck implements Supplier<CompletionStage<Boolean>> {
-  private final FatalFailureMonitor supervisor;
+  private final FatalFailureMonitor fatalFailures;
 
   public LivenessCheck(ActorSystem system) {
-    this.supervisor = FatalFailureMonitor.get(system);
+    this.fatalFailures = FatalFailureMonitor.get(system);
   }
 
   @Override
   public CompletionStage<Boolean> get() {
-    return CompletableFuture.completedFuture(!supervisor.hasFailed());
+    return CompletableFuture.completedFuture(!fatalFailures.hasFailed());
   }
 }

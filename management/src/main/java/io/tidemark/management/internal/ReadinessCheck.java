@@ -10,17 +10,17 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * A readiness check for Akka Management. It asks no other node, so it answers at once. {@code
- * tidemark-node.conf} registers it.
+ * The readiness check for Akka Management, which keeps a rolling restart from stopping the next
+ * node before this one can stand in for it. It uses only local state, and answers immediately.
  *
- * <p>A node is ready while the controller has accepted it and works, and it is not waiting for its
- * vote. Once since its start, all its replicas must have run, and been in sync. Those in sync must
- * have loaded their machines and the journal. So a rollout that waits for this check never takes
- * the last copies or the last majority.
+ * <p>A node is ready while it is accepted by a working controller and is not waiting to become a
+ * voter in the controller quorum. In addition, it must have caught up once since it started: its
+ * replicas must have been running and in sync, with their state machines and the entities' journal
+ * loaded. A replica that falls behind later does not make the node unready.
  */
 public final class ReadinessCheck implements Supplier<CompletionStage<Boolean>> {
   private final Node node;
-  private volatile boolean hasStarted;
+  private volatile boolean hasCaughtUp;
 
   public ReadinessCheck(ActorSystem system) {
     this.node = Node.of(Tidemark.get(Adapter.toTyped(system)).system());
@@ -29,13 +29,13 @@ public final class ReadinessCheck implements Supplier<CompletionStage<Boolean>> 
   @Override
   public CompletionStage<Boolean> get() {
     boolean isReady = node.isReady() && !node.awaitsVote();
-    if (isReady && !hasStarted) {
-      hasStarted =
+    if (isReady && !hasCaughtUp) {
+      hasCaughtUp =
           node.runsAllReplicas()
               && node.findsTieredRecords()
               && ClusterHealth.isInSync(node.brokerId(), node.broker().image())
               && node.standbys().haveLoaded();
     }
-    return CompletableFuture.completedFuture(isReady && hasStarted);
+    return CompletableFuture.completedFuture(isReady && hasCaughtUp);
   }
 }

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A W3C trace context in the headers of a record. */
+/**
+ * Writes and reads the W3C headers {@code traceparent} and {@code tracestate} of a record, so that
+ * an OpenTelemetry trace continues from the producer to the consumer.
+ */
 public final class TraceHeaders implements TextMapGetter<List<Header>> {
   private static final TextMapPropagator W3C = W3CTraceContextPropagator.getInstance();
 

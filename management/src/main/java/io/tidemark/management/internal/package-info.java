@@ -1,7 +1,7 @@
 /**
- * The plumbing behind the management API: the health checks that {@code reference.conf} registers
- * with Akka Management, and the record headers that carry a trace. Start with {@code
- * ReadinessCheck}.
+ * Contains the liveness and readiness checks for Akka Management, and the code that carries an
+ * OpenTelemetry trace in a record's headers. The subpackages implement the dashboard and the
+ * metrics.
  */
 @NullMarked
 package io.tidemark.management.internal;

@@ -13,7 +13,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Notices other writers in a database, which the migration cannot close to them. */
+/**
+ * Fails a journal migration if another process writes to the target database during the copy.
+ *
+ * <p>A SQL database must stay writable for the migration, so an application that was started too
+ * early could change entities that have already been verified. This class compares each entity's
+ * {@link EntityFingerprint} between checks, and tolerates changes only to the entities being
+ * copied. It does nothing for other kinds of target.
+ */
 final class ConcurrentWriterDetector {
   private final StoredJournal target;
   private final Optional<Set<String>> ids;

@@ -16,8 +16,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntConsumer;
 
 /**
- * Brings the target up to a version of the source. It keeps no position: the target's highest
- * numbers say what is missing, so a kill at any moment does no harm. An instance serves one round.
+ * Copies events, snapshots and durable state from one journal to another during a journal
+ * migration.
+ *
+ * <p>Because the application may still be writing to the source, the migration works in rounds,
+ * each of which uses a new instance to copy what has changed. A round copies an entity's events up
+ * to the sequence number that the source had when the round began.
+ *
+ * <p>Copying resumes after the entity's highest sequence number in the target, so an interrupted
+ * migration can be restarted without a separate record of its progress.
  */
 final class EntityCopier {
   private static final int BATCH_EVENTS = 1_000;
@@ -29,26 +36,29 @@ final class EntityCopier {
   private final StoredJournal target;
   private final StoredDataComparison comparison;
   private final boolean mayRemove;
-  private final Map<String, EntityFingerprint> versions;
+  private final Map<String, EntityFingerprint> fingerprints;
   private final IntConsumer copied;
 
-  /** The highest numbers in the target and its batches, of the entities that lack events. */
+  /**
+   * For each entity with events left to copy, the highest sequence number written or batched so
+   * far.
+   */
   private final Map<String, Long> highest = new ConcurrentHashMap<>();
 
   /**
    * @param mayRemove whether the target has only copies, so that a removal loses nothing
    */
   EntityCopier(
-      RecoveryVerifier check,
+      RecoveryVerifier verifier,
       boolean mayRemove,
-      Map<String, EntityFingerprint> versions,
+      Map<String, EntityFingerprint> fingerprints,
       IntConsumer copied) {
-    this.source = check.source();
-    this.target = check.target();
-    this.comparison = check.comparison();
+    this.source = verifier.source();
+    this.target = verifier.target();
+    this.comparison = verifier.comparison();
     this.copied = copied;
     this.mayRemove = mayRemove;
-    this.versions = versions;
+    this.fingerprints = fingerprints;
   }
 
   /**
@@ -131,24 +141,27 @@ final class EntityCopier {
     wanted.ifPresent(it -> target.save(id, it));
   }
 
-  /** Copies the events of all entities that have begun, in the source's order. */
+  /** Copies the events of all entities prepared by {@link #begin}, in the source's global order. */
   void eventsInOrder() {
     Batch batch = new Batch();
     source
         .inOrder(Map.copyOf(highest))
         .forEach(
-            it -> {
-              Long stored = highest.get(it.id());
-              if (stored != null && stored < it.number() && it.number() <= endOf(it.id())) {
-                // A gap, or a clock that has stepped back.
-                batch.addUpTo(it.id(), it.number() - 1);
-                batch.add(it);
+            event -> {
+              Long stored = highest.get(event.id());
+              if (stored != null
+                  && stored < event.number()
+                  && event.number() <= endOf(event.id())) {
+                // First add any earlier events that the source's order has skipped, as when its
+                // clock stepped back.
+                batch.addUpTo(event.id(), event.number() - 1);
+                batch.add(event);
               }
             });
     batch.flush();
   }
 
-  /** Copies the missing events of an entity, if it has begun. */
+  /** Copies the missing events of an entity, if {@link #begin} has prepared it. */
   void events(String id) {
     Batch batch = new Batch();
     batch.addUpTo(id, endOf(id));
@@ -156,7 +169,7 @@ final class EntityCopier {
   }
 
   private long endOf(String id) {
-    return versions.getOrDefault(id, EntityFingerprint.NONE).highest();
+    return fingerprints.getOrDefault(id, EntityFingerprint.NONE).highest();
   }
 
   private final class Batch {
@@ -172,10 +185,10 @@ final class EntityCopier {
       }
     }
 
-    void add(EntityEvent it) {
-      before.putIfAbsent(it.id(), highest.put(it.id(), it.number()));
-      events.add(it);
-      bytes += it.event().payload().bytes().remaining();
+    void add(EntityEvent event) {
+      before.putIfAbsent(event.id(), highest.put(event.id(), event.number()));
+      events.add(event);
+      bytes += event.event().payload().bytes().remaining();
       if (events.size() >= BATCH_EVENTS || bytes >= BATCH_BYTES) {
         flush();
       }

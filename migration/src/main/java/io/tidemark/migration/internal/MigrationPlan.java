@@ -23,11 +23,14 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 
 /**
- * What the user has chosen.
+ * The options of a migration between two Akka Persistence journals. It also opens the source and
+ * the target, choosing from their plugin settings between direct access (Tidemark, JDBC and R2DBC)
+ * and Akka's generic plugin API.
  *
- * @param ids empty for all entities
- * @param tags those to keep in a journal that cannot list them
- * @param ignoredProjections these may be behind
+ * @param ids the persistence IDs to copy, or empty for all
+ * @param tags the event tags to preserve when a journal cannot list its tags
+ * @param ignoredProjections the projections that need not have processed all events before the
+ *     migration finishes
  */
 public record MigrationPlan(
     Side from,
@@ -78,7 +81,10 @@ public record MigrationPlan(
       return all;
     }
 
-    /** Blocks. For another plugin than ours, JDBC and R2DBC, some may be missing. */
+    /**
+     * Lists the persistence IDs, blocking. The list may be incomplete except for Tidemark, JDBC and
+     * R2DBC.
+     */
     public Set<String> allIds(ActorSystem<?> system) {
       StoredJournal known = open(system, "");
       if (known == null) {
@@ -96,7 +102,7 @@ public record MigrationPlan(
     StoredJournal known = from.open(system, "");
     return known != null
         ? known
-        : other(
+        : openGeneric(
             system,
             from,
             ids.orElseThrow(
@@ -109,7 +115,7 @@ public record MigrationPlan(
   StoredJournal openTarget(ActorSystem<?> system, StoredJournal source) {
     StoredJournal known = to.open(system, source.name());
     if (known == null) {
-      return other(system, to, Set.of());
+      return openGeneric(system, to, Set.of());
     }
     if (source instanceof JdbcJournal jdbc
         && known instanceof TidemarkJournal
@@ -126,7 +132,7 @@ public record MigrationPlan(
     return known;
   }
 
-  private StoredJournal other(ActorSystem<?> system, Side side, Set<String> entities) {
+  private StoredJournal openGeneric(ActorSystem<?> system, Side side, Set<String> entities) {
     return new GenericPluginJournal(
         side.journal(),
         new PersistencePluginClient(system, side.journal(), side.snapshotStore(), null),

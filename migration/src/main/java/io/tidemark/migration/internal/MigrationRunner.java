@@ -36,15 +36,21 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The rounds of a migration. Each one copies and checks the entities that have changed since they
- * were proven equal. So the last round, for which the application stops, is short. Its calls block,
- * and must not overlap.
+ * Runs a migration from one Akka Persistence journal to another, by copying entities and verifying
+ * that they are equal in both.
+ *
+ * <p>To keep the downtime short, it works in rounds, each of which handles the entities that have
+ * changed since they were last verified. {@link #catchUp} runs a round while the application is
+ * still writing. {@link #finish} runs the last round after the application has stopped, checks that
+ * projections have processed all events, and by default makes the source reject further writes.
+ * Both methods block, and must not run concurrently.
  */
 public final class MigrationRunner {
   private static final int THREADS = 16;
 
   /**
-   * Of the entities that are proven equal, but for {@code allEntities} and {@code copiedEvents}.
+   * The progress so far. Except for {@code allEntities} and {@code copiedEvents}, only verified
+   * entities count.
    */
   public record Counts(
       long entities,
@@ -65,16 +71,19 @@ public final class MigrationRunner {
   private final Consumer<Counts> listener;
   private final StoredJournal source;
   private final StoredJournal target;
-  private final RecoveryVerifier check;
-  private final ConcurrentWriterDetector watch;
+  private final RecoveryVerifier verifier;
+  private final ConcurrentWriterDetector writerDetector;
   private final boolean hadOnlyCopies;
 
   /** The entities that the target may have, and those that the source's own query has listed. */
   private final Set<String> known = ConcurrentHashMap.newKeySet();
 
-  private final Map<String, Equal> equal = new ConcurrentHashMap<>();
+  private final Map<String, Equal> verified = new ConcurrentHashMap<>();
 
-  /** An entity that never rests is never equal, but its older events are. */
+  /**
+   * The events verified so far, so that a constantly changing entity is not checked from the start
+   * in each round.
+   */
   private final Map<String, Proven> proven = new ConcurrentHashMap<>();
 
   private final AtomicLong copied = new AtomicLong();
@@ -85,7 +94,7 @@ public final class MigrationRunner {
     this.listener = listener;
     source = plan.openSource(system);
     try {
-      // Now, and not only when the application has stopped.
+      // Check the prerequisites now, so that a problem does not first appear during the downtime.
       plan.expected().requireClosable(source);
       if (source instanceof SqlJournal tables) {
         tables.checkRowSizes();
@@ -99,7 +108,7 @@ public final class MigrationRunner {
       source.disconnect();
     }
     try {
-      watch = new ConcurrentWriterDetector(target, plan.ids());
+      writerDetector = new ConcurrentWriterDetector(target, plan.ids());
       known.addAll(target.versions().keySet());
     } finally {
       target.disconnect();
@@ -119,7 +128,7 @@ public final class MigrationRunner {
     PayloadSerialization payloads = new PayloadSerialization(system);
     Predicate<String> isVisibleTag =
         tag -> !(target instanceof GenericPluginJournal) || plan.tags().contains(tag);
-    check =
+    verifier =
         new RecoveryVerifier(
             source,
             target,
@@ -144,7 +153,7 @@ public final class MigrationRunner {
           source.name());
     }
     try {
-      round(versions(), false);
+      round(sourceFingerprints(), false);
     } finally {
       disconnect();
     }
@@ -159,13 +168,14 @@ public final class MigrationRunner {
    */
   public List<String> finish(Duration quiet) {
     try {
-      Map<String, EntityFingerprint> before = versions();
+      Map<String, EntityFingerprint> before = sourceFingerprints();
       CompletableFuture<Boolean> waited =
           new CompletableFuture<Boolean>()
               .completeOnTimeout(true, quiet.toMillis(), TimeUnit.MILLISECONDS);
+      // An update in place would have gone unnoticed in such a journal, so verify everything again.
       if (!source.showsEdits() || !target.showsEdits()) {
-        equal.values().forEach(it -> count(it, -1));
-        equal.clear();
+        verified.values().forEach(it -> count(it, -1));
+        verified.clear();
         proven.clear();
       }
       round(before, true);
@@ -175,7 +185,7 @@ public final class MigrationRunner {
       Map<String, Boolean> found = projections();
       plan.expected().requireOffsets(found.keySet());
       found.forEach((name, isAtEnd) -> (isAtEnd ? projections : behind).add(name));
-      watch.requireUnchanged();
+      writerDetector.requireUnchanged();
       requireUnchanged(before);
       behind.removeAll(plan.ignoredProjections());
       if (!behind.isEmpty()) {
@@ -199,7 +209,7 @@ public final class MigrationRunner {
   }
 
   private void requireUnchanged(Map<String, EntityFingerprint> before) {
-    if (!versions().equals(before) || !equal.keySet().equals(known)) {
+    if (!sourceFingerprints().equals(before) || !verified.keySet().equals(known)) {
       throw tooEarly("The source has changed during the check. Stop the application on all nodes");
     }
   }
@@ -220,7 +230,7 @@ public final class MigrationRunner {
     target.disconnect();
   }
 
-  private Map<String, EntityFingerprint> versions() {
+  private Map<String, EntityFingerprint> sourceFingerprints() {
     Map<String, EntityFingerprint> all = source.versions();
     plan.ids().ifPresent(all.keySet()::retainAll);
     if (all.isEmpty()) {
@@ -230,10 +240,11 @@ public final class MigrationRunner {
     return all;
   }
 
-  private void round(Map<String, EntityFingerprint> versions, boolean isLast) {
-    known.addAll(versions.keySet());
+  private void round(Map<String, EntityFingerprint> fingerprints, boolean isLast) {
+    known.addAll(fingerprints.keySet());
     // Without a list, the target's own entities will fail the check, so a copy would only harm it.
-    boolean isInUse = target.isInUse(List.copyOf(plan.ids().isEmpty() ? known : versions.keySet()));
+    boolean isInUse =
+        target.isInUse(List.copyOf(plan.ids().isEmpty() ? known : fingerprints.keySet()));
     boolean mayRemove = hadOnlyCopies && !target.hasFinished();
     if (target instanceof SqlJournal tables) {
       if (source instanceof TidemarkJournal own
@@ -251,17 +262,19 @@ public final class MigrationRunner {
     List<String> changed =
         known.stream()
             .filter(
-                id -> !equal.containsKey(id) || !equal.get(id).version().equals(versions.get(id)))
+                id ->
+                    !verified.containsKey(id)
+                        || !verified.get(id).version().equals(fingerprints.get(id)))
             .toList();
-    changed.forEach(id -> Optional.ofNullable(equal.remove(id)).ifPresent(it -> count(it, -1)));
-    watch.requireUnchanged();
-    watch.allow(changed);
+    changed.forEach(id -> Optional.ofNullable(verified.remove(id)).ifPresent(it -> count(it, -1)));
+    writerDetector.requireUnchanged();
+    writerDetector.allow(changed);
     Map<String, String> failures = new ConcurrentSkipListMap<>();
-    EntityCopier copy =
+    EntityCopier copier =
         new EntityCopier(
-            check,
+            verifier,
             mayRemove,
-            versions,
+            fingerprints,
             events -> {
               copied.addAndGet(events);
               report();
@@ -271,15 +284,15 @@ public final class MigrationRunner {
         failures,
         id -> {
           if (!isInUse && !target.isForeign(id)) {
-            copy.begin(
+            copier.begin(
                 id, proven.getOrDefault(id, Proven.NOTHING).deletedTo(), () -> proven.remove(id));
           }
         });
     if (target.traits().contains(StoredJournal.Characteristic.ORDERED)) {
-      copy.eventsInOrder();
+      copier.eventsInOrder();
     }
-    forEach(changed, failures, copy::events);
-    watch.requireUnchanged();
+    forEach(changed, failures, copier::events);
+    writerDetector.requireUnchanged();
     if (target instanceof GenericPluginJournal other) {
       other.readTags();
     }
@@ -287,16 +300,16 @@ public final class MigrationRunner {
         changed,
         failures,
         id -> {
-          EntityFingerprint version = versions.getOrDefault(id, EntityFingerprint.NONE);
+          EntityFingerprint version = fingerprints.getOrDefault(id, EntityFingerprint.NONE);
           proven.put(
               id,
-              check.events(
+              verifier.events(
                   id, version, Objects.requireNonNullElse(proven.remove(id), Proven.NOTHING)));
           try {
-            proveRest(id, version);
+            verifySnapshotAndState(id, version);
           } catch (JournalException e) {
-            // A snapshot or a state can come and go between two listings. The next round replaces
-            // it.
+            // The application may have replaced a snapshot or state meanwhile. The next round
+            // copies it.
             if (isLast || !mayRemove || !MigrationErrors.mayBeRace(e)) {
               throw e;
             }
@@ -305,8 +318,8 @@ public final class MigrationRunner {
     report();
     if (!failures.isEmpty()) {
       // The next round takes those that the application has changed meanwhile.
-      Map<String, EntityFingerprint> now = versions();
-      failures.keySet().removeIf(id -> !Objects.equals(versions.get(id), now.get(id)));
+      Map<String, EntityFingerprint> now = sourceFingerprints();
+      failures.keySet().removeIf(id -> !Objects.equals(fingerprints.get(id), now.get(id)));
     }
     if (!failures.isEmpty()) {
       throw new JournalException(
@@ -317,13 +330,14 @@ public final class MigrationRunner {
                   failures.size()));
     }
     plan.expected()
-        .requireSnapshots(equal.keySet().stream().filter(id -> equal.get(id).lacksSnapshot()));
+        .requireSnapshots(
+            verified.keySet().stream().filter(id -> verified.get(id).lacksSnapshot()));
   }
 
-  private void proveRest(String id, EntityFingerprint version) {
-    check.highest(id, version);
-    Optional<Snapshot> snapshot = check.snapshot(id);
-    Optional<State> state = check.state(id);
+  private void verifySnapshotAndState(String id, EntityFingerprint version) {
+    verifier.highest(id, version);
+    Optional<Snapshot> snapshot = verifier.snapshot(id);
+    Optional<State> state = verifier.state(id);
     if (!version.has(snapshot, state)) {
       throw MigrationErrors.ofEntity(id, "its snapshot or state has changed during the check");
     }
@@ -338,21 +352,21 @@ public final class MigrationRunner {
       known.remove(id);
       proven.remove(id);
     } else {
-      equal.put(id, result);
+      verified.put(id, result);
       count(result, 1);
       report();
     }
   }
 
-  private synchronized void count(Equal it, int sign) {
+  private synchronized void count(Equal entity, int sign) {
     counts =
         new Counts(
             counts.entities() + sign,
             known.size(),
-            counts.events() + sign * it.events(),
+            counts.events() + sign * entity.events(),
             copied.get(),
-            counts.snapshots() + (it.hasSnapshot() ? sign : 0),
-            counts.states() + (it.hasState() ? sign : 0));
+            counts.snapshots() + (entity.hasSnapshot() ? sign : 0),
+            counts.states() + (entity.hasState() ? sign : 0));
   }
 
   private synchronized void report() {

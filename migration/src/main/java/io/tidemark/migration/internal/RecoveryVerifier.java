@@ -16,8 +16,12 @@ import java.util.Optional;
 import scala.Option;
 
 /**
- * Proves that an entity is equal in both journals. It recovers the entity through each journal's
- * own plugins, in one replay without a limit. So it also finds what the copy could not read.
+ * Verifies during a journal migration that an entity has the same events, snapshot and durable
+ * state in the source and the target.
+ *
+ * <p>The copy reads the storage directly, so comparing only what it has read would not reveal data
+ * that it has overlooked. This class therefore also loads the entity through each journal's own
+ * Akka Persistence plugins, as a real recovery would, and compares counts and checksums.
  */
 record RecoveryVerifier(
     StoredJournal source,
@@ -25,10 +29,11 @@ record RecoveryVerifier(
     StoredDataComparison comparison,
     PayloadSerialization payloads) {
   /**
-   * The events that are proven equal.
+   * The events of an entity that have been verified.
    *
-   * @param last the number of the last one; 0 without any
-   * @param stamp the proof holds as long as both journals have this stamp for them
+   * @param last the highest verified sequence number, or 0
+   * @param stamp a hash that changes if these events are edited in either journal, which voids the
+   *     result
    */
   record Proven(long deletedTo, long last, long count, long stamp) {
     static final Proven NOTHING = new Proven(0, 0, 0, 0);
@@ -64,23 +69,23 @@ record RecoveryVerifier(
     return EntityFingerprint.mix(source.stamp(id, to)) + target.stamp(id, to);
   }
 
-  /** A recovery shows no tags, and not always timestamps. */
+  /** Compares the stored events, because a replay omits tags and sometimes timestamps. */
   private Proven storedEvents(String id, long from, long to) {
     long last = 0;
     long count = 0;
     try (ResultCursor<EntityEvent> wanted = source.events(id, from, to);
         ResultCursor<EntityEvent> found = target.events(id, from, to)) {
-      for (EntityEvent it = wanted.next(); it != null; it = wanted.next()) {
+      for (EntityEvent event = wanted.next(); event != null; event = wanted.next()) {
         EntityEvent other = found.next();
-        last = it.number();
+        last = event.number();
         count++;
-        if (other == null || !comparison.isSameEvent(it, other)) {
+        if (other == null || !comparison.isSameEvent(event, other)) {
           throw MigrationErrors.ofEntity(id, "the target has another event at number " + last);
         }
         require(
             id,
             "the list of tags of event " + last,
-            comparison.tagsOf(it),
+            comparison.tagsOf(event),
             comparison.tagsOf(other));
       }
       if (found.next() != null) {
@@ -123,11 +128,11 @@ record RecoveryVerifier(
             from,
             to,
             Long.MAX_VALUE,
-            it -> {
-              digest.mix(it.sequenceNr()).mix(it.manifest().hashCode());
+            event -> {
+              digest.mix(event.sequenceNr()).mix(event.manifest().hashCode());
               digest.add(
-                  it.payload() instanceof Tagged tagged ? tagged.payload() : it.payload(),
-                  it.metadata());
+                  event.payload() instanceof Tagged tagged ? tagged.payload() : event.payload(),
+                  event.metadata());
             });
     return digest;
   }
@@ -137,11 +142,13 @@ record RecoveryVerifier(
         .plugins()
         .latestSnapshot(id)
         .map(
-            it ->
+            selected ->
                 "number %s with checksum %x"
                     .formatted(
-                        it.metadata().sequenceNr(),
-                        new Digest(payloads, id).add(it.snapshot(), it.metadata().metadata()).hash))
+                        selected.metadata().sequenceNr(),
+                        new Digest(payloads, id)
+                            .add(selected.snapshot(), selected.metadata().metadata())
+                            .hash))
         .orElse("missing");
   }
 

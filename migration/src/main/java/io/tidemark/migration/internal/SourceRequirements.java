@@ -9,11 +9,17 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What the source must have. Equal journals prove nothing about data that is stored elsewhere.
+ * Checks the conditions that the source of a journal migration must meet before the application can
+ * safely switch to the target.
  *
- * @param projections the names of those that will continue after the migrated events
+ * <p>A faithful copy is not enough. If the migration was pointed at the wrong snapshot table or
+ * offset store, both journals would look equal although data is missing. And if the source stays
+ * writable, a forgotten old node could write events that are never copied.
+ *
+ * @param projections the projections that will continue after the migrated events, whose offsets
+ *     must be found
  * @param needsSnapshots whether a snapshot must cover the deleted events of each entity
- * @param closesSource whether the source must refuse writes afterwards
+ * @param closesSource whether the source must reject writes after the migration
  */
 public record SourceRequirements(
     Set<String> projections, boolean needsSnapshots, boolean closesSource) {

@@ -14,7 +14,14 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
-/** Compares what the source has stored with what the target has stored. */
+/**
+ * Decides whether an event, snapshot or durable state in the target of a journal migration is a
+ * faithful copy of the one in the source.
+ *
+ * <p>Plain equality would be too strict, because journals differ in what they preserve. Some assign
+ * their own timestamps or forget deleted states, and a JSON column reformats the payload. This
+ * class tolerates such differences, and deserializes payloads whose bytes differ.
+ */
 final class StoredDataComparison {
   private final PayloadSerialization payloads;
   private final Set<Characteristic> ofTarget;
@@ -50,8 +57,8 @@ final class StoredDataComparison {
         && both(wanted.metadata(), found.metadata(), (a, b) -> isSame(source.id(), a, b));
   }
 
-  List<String> tagsOf(EntityEvent it) {
-    return it.event().tags().stream().filter(isVisibleTag).sorted().toList();
+  List<String> tagsOf(EntityEvent event) {
+    return event.event().tags().stream().filter(isVisibleTag).sorted().toList();
   }
 
   boolean isSameSnapshot(String id, Optional<Snapshot> source, Optional<Snapshot> target) {

@@ -6,7 +6,11 @@ import java.util.Objects;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 
-/** Turns the SDK's exceptions into errors that say what is wrong, and what to do. */
+/**
+ * Converts the AWS SDK's exceptions into {@code ObjectStoreException}s that tell an operator what
+ * to fix, such as the credentials, the bucket or the region. It also distinguishes a missing object
+ * from a failed request, so that an outage is not mistaken for lost backup data.
+ */
 record S3ExceptionTranslator(S3Location location) {
 
   /**
@@ -25,7 +29,9 @@ record S3ExceptionTranslator(S3Location location) {
       return ObjectStoreException.missing(url);
     }
     String reason =
-        failure instanceof AwsServiceException refusal ? reasonOf(refusal) : silence(failure);
+        failure instanceof AwsServiceException refusal
+            ? reasonOf(refusal)
+            : reasonWithoutResponse(failure);
     return new ObjectStoreException("cannot %s %s: %s".formatted(action, url, reason), failure);
   }
 
@@ -57,7 +63,7 @@ record S3ExceptionTranslator(S3Location location) {
     };
   }
 
-  private String silence(RuntimeException failure) {
+  private String reasonWithoutResponse(RuntimeException failure) {
     String text = String.valueOf(failure.getMessage());
     if (text.startsWith("Unable to load credentials")) {
       return "no credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the node a role";

@@ -5,11 +5,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The parts of {@code s3://BUCKET/PREFIX?endpoint=URL&region=NAME}.
+ * The parsed URL of an S3 store for backups and tiered storage, which has the form {@code
+ * s3://BUCKET/PREFIX?endpoint=URL&region=NAME}.
  *
- * @param prefix empty, or ends with {@code /}
- * @param endpoint null for Amazon's
- * @param region null for the one that the SDK finds
+ * @param prefix the prefix of all object keys, which is empty or ends with {@code /}
+ * @param endpoint the address of an S3-compatible server, or null for Amazon S3
+ * @param region null to let the AWS SDK determine the region
  */
 record S3Location(String bucket, String prefix, URI endpoint, String region) {
 
@@ -57,7 +58,7 @@ record S3Location(String bucket, String prefix, URI endpoint, String region) {
     return "s3://" + bucket + "/" + prefix + name;
   }
 
-  /** For messages. */
+  /** Names the server in error messages. */
   String server() {
     return endpoint == null ? "Amazon S3" : endpoint.toString();
   }

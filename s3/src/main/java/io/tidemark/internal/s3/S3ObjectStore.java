@@ -37,7 +37,13 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.utils.BinaryUtils;
 
-/** Objects in a bucket. Each is written by one request, so no unfinished upload is ever left. */
+/**
+ * Stores Tidemark's backups and tiered log data in a bucket of Amazon S3 or a compatible service,
+ * using blocking calls of the AWS SDK.
+ *
+ * <p>Each object is written with a single PUT instead of a multipart upload, so a crash never
+ * leaves an incomplete upload that would need cleaning up.
+ */
 final class S3ObjectStore implements ObjectStore {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(30);
@@ -76,17 +82,19 @@ final class S3ObjectStore implements ObjectStore {
 
   private static InputStream streamOf(List<ByteBuffer> content) {
     List<InputStream> parts = new ArrayList<>();
-    for (ByteBuffer it : content) {
+    for (ByteBuffer buffer : content) {
       parts.add(
-          it.hasArray()
+          buffer.hasArray()
               ? new ByteArrayInputStream(
-                  it.array(), it.arrayOffset() + it.position(), it.remaining())
-              : BinaryUtils.toStream(it));
+                  buffer.array(), buffer.arrayOffset() + buffer.position(), buffer.remaining())
+              : BinaryUtils.toStream(buffer));
     }
     return new SequenceInputStream(Collections.enumeration(parts));
   }
 
-  /** With it, the store rejects an object that was damaged on its way. */
+  /**
+   * Computes the checksum with which the server rejects an upload that was corrupted in transit.
+   */
   private static String md5Of(List<ByteBuffer> content) {
     try {
       MessageDigest md5 = MessageDigest.getInstance("MD5");
@@ -107,7 +115,7 @@ final class S3ObjectStore implements ObjectStore {
         s3 -> {
           try {
             return s3.getObject(
-                it -> it.bucket(bucket()).key(key(name)).range(range),
+                request -> request.bucket(bucket()).key(key(name)).range(range),
                 (answer, body) -> read(answer, body, position, maxBytes, urlOf(name)));
           } catch (S3Exception e) {
             if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
@@ -204,14 +212,15 @@ final class S3ObjectStore implements ObjectStore {
           from,
           s3 ->
               s3.copyObject(
-                  it ->
-                      it.sourceBucket(bucket())
+                  request ->
+                      request
+                          .sourceBucket(bucket())
                           .sourceKey(key(from))
                           .destinationBucket(bucket())
                           .destinationKey(key(to))));
     } catch (ObjectStoreException e) {
       if (e.getCause() instanceof S3Exception) {
-        // Stores differ in their error for a missing source, but not in that of a read.
+        // Servers report a missing source differently for a copy, but uniformly for a read.
         get(from, 0, 1);
       }
       throw e;

@@ -7,7 +7,11 @@ import java.net.URI;
 import java.time.Duration;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 
-/** Opens {@code s3://BUCKET/PREFIX} with the usual credentials of the AWS SDK. */
+/**
+ * Adds support for {@code s3://BUCKET/PREFIX} URLs to backups and tiered storage. Tidemark
+ * discovers this provider on the class path, so that only applications that use S3 need the AWS
+ * SDK. Credentials come from the SDK's default provider chain.
+ */
 public final class S3ObjectStoreProvider implements ObjectStoreProvider {
   /** Enough for the largest object, of 256 MiB, at 1 MB/s. */
   private static final Duration CALL_TIMEOUT = Duration.ofMinutes(5);

@@ -1,2 +1,6 @@
-/** The object store for URLs that begin with {@code s3://}. Applications call nothing here. */
+/**
+ * Stores backups and tiered log data in Amazon S3 or a compatible service. Applications call
+ * nothing here: they add this module and configure an {@code s3://} URL. Start with {@code
+ * S3ObjectStore}.
+ */
 package io.tidemark.internal.s3;

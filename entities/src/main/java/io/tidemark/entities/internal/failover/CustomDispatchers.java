@@ -11,9 +11,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 
 /**
- * Remembers the dispatchers that an application has chosen for its entities, and warns once about
- * the small stacks of each. Streams that start on their threads must wait for the lease. Tidemark
- * does not create those threads, so it recognizes them by the names that Akka gives them.
+ * Recognizes the threads of the dispatchers that an application has configured for its sharded
+ * entities and singletons.
+ *
+ * <p>With fast failover, an entity may run only while its node holds a lease from the controller
+ * quorum, and the same must apply to the streams that the entity starts. Such a stream can be
+ * identified only by the thread that starts it. Tidemark does not create the threads of a custom
+ * dispatcher, so this class matches the names that Akka gives them. It also warns once about each
+ * such dispatcher that lacks the large stacks of {@link DeepStackExecutor}.
  */
 public final class CustomDispatchers {
   private static final Logger LOG = EscapingLogger.of(CustomDispatchers.class);

@@ -13,8 +13,10 @@ import org.slf4j.Logger;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Pauses entities whose code has chosen a mailbox that does not check the lease. This class is
- * thread-safe.
+ * Pauses sharded entities and singletons that use a custom mailbox while their node has no lease.
+ * The lease is the controller quorum's time-limited permission to run entities, which keeps an
+ * entity from running on two nodes. Tidemark's own mailbox checks it before each message, but a
+ * custom mailbox does not. This class is thread-safe.
  *
  * <p>Akka offers no way to wrap such a mailbox, so {@code LeaseCheckingDispatcher} has these actors
  * suspended while the node has no lease. If neither an entity's mailbox nor its dispatcher checks

@@ -9,12 +9,15 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The executor of {@code tidemark.entities.dispatcher}: threads with large stacks. Akka handles the
- * commands that an event-sourced entity has stashed behind a write by recursion (akka#29933); with
- * usual stacks some hundred of them end in a StackOverflowError, which ends the JVM.
+ * Runs entities on threads with 16 MiB stacks. It is the executor of {@code
+ * tidemark.entities.dispatcher}.
+ *
+ * <p>An event-sourced entity stashes commands while it waits for a write, and Akka then unstashes
+ * them recursively (akka#29933). With the default stack size, a few hundred commands behind one
+ * slow write cause a {@code StackOverflowError}, on which Akka exits the JVM.
  */
 public final class DeepStackExecutor extends ExecutorServiceConfigurator {
-  /** Only what is used of it takes memory. */
+  /** Only the part of a stack that is actually used occupies physical memory. */
   private static final long STACK_BYTES = 16 << 20;
 
   private static final class EntityThread extends Thread {
@@ -25,7 +28,7 @@ public final class DeepStackExecutor extends ExecutorServiceConfigurator {
 
   private final ThreadPoolExecutorConfigurator pools;
 
-  /** Made by Akka, of the dispatcher's settings. */
+  /** Called by Akka with the dispatcher's configuration. */
   public DeepStackExecutor(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
     pools =
@@ -51,7 +54,7 @@ public final class DeepStackExecutor extends ExecutorServiceConfigurator {
     return pools.createExecutorServiceFactory(
         id,
         task -> {
-          // As Akka's own threads are, but for their stacks.
+          // Copy everything except the stack size from a thread that Akka has configured.
           Thread usual = threads.newThread(task);
           Thread thread =
               new EntityThread(

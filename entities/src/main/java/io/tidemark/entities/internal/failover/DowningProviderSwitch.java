@@ -14,10 +14,14 @@ import org.slf4j.Logger;
 import scala.Option;
 
 /**
- * Runs the application's downing provider, usually Akka's split-brain resolver, for as long as the
- * {@link DowningRule} puts it in charge. It must not compete with the controller quorum at other
- * times, and Akka cannot pause it. This class therefore stops the actor that Akka has started for
- * the provider, and starts the same actor as a child of the caller whenever it is needed.
+ * Starts and stops the application's downing provider, usually Akka's split-brain resolver.
+ *
+ * <p>Once all cluster members have fast failover, Tidemark's controller quorum decides which
+ * members are downed. The provider must not run then, because it could keep the opposite side of a
+ * network partition. It is still needed while some members lack fast failover, as during a rolling
+ * deployment (see {@link DowningRule}). Akka cannot pause a provider, so this class stops the actor
+ * that Akka has started for it, and starts the same actor as a child of the caller whenever it is
+ * needed.
  */
 final class DowningProviderSwitch {
   private static final Logger LOG = EscapingLogger.of(DowningProviderSwitch.class);

@@ -14,20 +14,26 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Shares the current failover decisions of a node with its mailboxes. Above all, it says whether
- * entities may handle messages, which {@link EntityMailbox} asks before each message.
+ * Tells the mailboxes of a node whether sharded entities and singletons may handle messages right
+ * now.
  *
- * <p>A unit test may load the application's settings without running a node. Nobody would obtain a
- * lease there, so the gate stays open until a node starts or {@code LateNodeStarter} sees another
- * member.
+ * <p>With fast failover, entities may run only while their node holds a time-limited lease from the
+ * controller quorum, because other nodes may take them over afterwards. {@code FailoverActor}
+ * stores the lease's expiry time in this thread-safe extension, and {@link EntityMailbox} compares
+ * it with the clock before each message. When the lease is renewed, the gate wakes the waiting
+ * actors. It also tells shard coordinators which nodes can accept shards.
+ *
+ * <p>A unit test may load the application's settings without running a Tidemark node. Nobody would
+ * obtain a lease there, so the gate stays open until a node starts or {@code LateNodeStarter} sees
+ * another member.
  */
 public final class EntityLeaseGate implements Extension {
   static final String STABLE_AFTER = "akka.cluster.split-brain-resolver.stable-after";
 
-  /** Makes an actor look into its mailbox again; never gets into it. */
+  /** Makes the dispatcher poll an actor's mailbox again. The mailbox discards this message. */
   static final Object LOOK = new WakeUp();
 
-  /** The actor may have ended. */
+  /** Not logged as a dead letter, because a waiting actor may have stopped in the meantime. */
   private record WakeUp() implements DeadLetterSuppression {}
 
   private static final class Id extends AbstractExtensionId<EntityLeaseGate> {
@@ -43,12 +49,12 @@ public final class EntityLeaseGate implements Extension {
   private final AtomicBoolean lateStartClaimed = new AtomicBoolean();
   private final Set<ActorRef> waiting = ConcurrentHashMap.newKeySet();
 
-  /** In the time of {@link System#nanoTime}. */
+  /** When the lease expires, as a value of {@link System#nanoTime}. */
   private volatile long closesAt = System.nanoTime();
 
   private volatile boolean ended;
 
-  /** {@code host:port} of each. */
+  /** The {@code host:port} of each other member that can run entities. */
   private volatile Set<String> readyOthers = Set.of();
 
   private volatile Duration removalMargin;
@@ -102,7 +108,7 @@ public final class EntityLeaseGate implements Extension {
     if (!ended) {
       waiting.add(actor);
     }
-    // It may have been opened before the actor was among those that wait.
+    // Check again, or a renewal just before the actor was added would not wake it.
     return isOpen();
   }
 
@@ -135,7 +141,7 @@ public final class EntityLeaseGate implements Extension {
     return address.getHost().orElse("") + ":" + address.getPort().orElse(0);
   }
 
-  /** For ever. */
+  /** Closes the gate permanently, because other nodes take over this node's entities. */
   void end() {
     ended = true;
     waiting.clear();

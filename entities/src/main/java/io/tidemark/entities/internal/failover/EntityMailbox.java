@@ -15,9 +15,11 @@ import org.jspecify.annotations.Nullable;
 import scala.Option;
 
 /**
- * The mailbox of entities, {@code tidemark.entities.mailbox}. It hands out a message only while
- * this node has its session lease. What the actor system itself wants of an actor is always done,
- * so that actors can be stopped at any time.
+ * The mailbox {@code tidemark.entities.mailbox}, which keeps a sharded entity or singleton from
+ * handling messages on two nodes at once. It delivers a message only while this node holds its
+ * lease, the controller quorum's time-limited permission to run entities. Without the lease,
+ * messages stay queued. Akka's system messages are always processed, so an actor can still be
+ * stopped.
  *
  * <p>If its settings have an {@code inner-mailbox-type}, a mailbox of that type stores the
  * messages, so that an entity can combine the lease with priorities or a capacity.
@@ -29,7 +31,7 @@ public final class EntityMailbox
 
   private final Config config;
 
-  /** Made by Akka, of the mailbox's settings. */
+  /** Called by Akka with the mailbox's configuration. */
   public EntityMailbox(ActorSystem.Settings settings, Config config) {
     this.config = config;
   }

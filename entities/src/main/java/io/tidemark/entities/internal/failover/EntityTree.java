@@ -8,7 +8,11 @@ import akka.cluster.sharding.Shard;
 import akka.cluster.singleton.ClusterSingletonManager;
 import io.tidemark.cluster.internal.replica.ReplicaSharding;
 
-/** Recognizes sharded entities, singletons and their children by their ancestors. */
+/**
+ * Determines from an actor's ancestors whether it is a sharded entity, a cluster singleton or a
+ * descendant of either. Fast failover must pause exactly these actors when another node might take
+ * them over, while Akka's and Tidemark's own actors must keep running.
+ */
 final class EntityTree {
   private EntityTree() {}
 

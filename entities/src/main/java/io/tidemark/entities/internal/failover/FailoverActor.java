@@ -46,11 +46,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import scala.Option;
 
-/** The shell of {@link FailoverCore}; {@code FastFailover} starts it on each node. */
+/**
+ * Runs fast failover on one node, so that the sharded entities of a failed node restart elsewhere
+ * without waiting for Akka's split-brain resolver.
+ *
+ * <p>All decisions are made by {@link FailoverCore}, which performs no I/O. This actor feeds it the
+ * time, Akka's membership and the controller quorum's metadata, and carries out the results: it
+ * renews this node's lease (its time-limited permission to run entities), downs members whose lease
+ * has ended, and shuts this node down if its own lease was revoked. It publishes the lease's expiry
+ * time to the entities' mailboxes through {@link EntityLeaseGate}.
+ */
 final class FailoverActor extends AbstractActorWithTimers {
   private static final Duration TICK = Duration.ofMillis(50);
 
-  /** For the intervals of heartbeats and gossip, and for pauses. */
+  /**
+   * Added to the failure detector's timeout, to allow for heartbeat intervals, gossip and pauses.
+   */
   private static final Duration STABLE_MARGIN = Duration.ofSeconds(7);
 
   private record Started(Node tidemark) {}
@@ -70,7 +81,7 @@ final class FailoverActor extends AbstractActorWithTimers {
   private final MembershipReader membership = new MembershipReader(cluster);
   private final DowningProviderSwitch provider;
   private final FailoverCore core;
-  private final FailoverDurationTracker times;
+  private final FailoverDurationTracker durations;
 
   @SuppressWarnings("NullAway.Init") // Null until the node has started.
   private Node tidemark;
@@ -82,7 +93,7 @@ final class FailoverActor extends AbstractActorWithTimers {
     TidemarkSettings settings =
         TidemarkSettings.from(TidemarkSettings.withBoundAddress(config, address), self.longUid());
     long session = settings.controller().sessionTimeout().toNanos();
-    this.times = new FailoverDurationTracker(session);
+    this.durations = new FailoverDurationTracker(session);
     Duration pause = config.getDuration("akka.cluster.failure-detector.acceptable-heartbeat-pause");
     Duration stableAfter = config.getDuration(EntityLeaseGate.STABLE_AFTER);
     this.provider = new DowningProviderSwitch(getContext(), stableAfter);
@@ -117,7 +128,10 @@ final class FailoverActor extends AbstractActorWithTimers {
         .to(getSelf());
   }
 
-  /** A new core would not know which sessions have ended, or that this node must end. */
+  /**
+   * Fails the node instead of restarting, because a new core would have forgotten which leases have
+   * ended, possibly including this node's own.
+   */
   @Override
   public void postRestart(Throwable cause) {
     FatalFailureMonitor.get(getContext().getSystem()).failed("failover of entities", cause);
@@ -161,7 +175,7 @@ final class FailoverActor extends AbstractActorWithTimers {
     cluster.subscribe(self, ClusterEvent.initialStateAsEvents(), MemberEvent.class);
   }
 
-  /** Its actor system ends by itself then. */
+  /** Only logs the failure. Without a node there is no lease, so no entity can run. */
   private void onNotStarted(akka.actor.Status.Failure failure) {
     log.error(
         "Entities do not run: Tidemark has not started: {}",
@@ -171,24 +185,24 @@ final class FailoverActor extends AbstractActorWithTimers {
   private void onMetadataChanged(MetadataChanged changed) {
     MetadataImage metadata = changed.metadata();
     perform(core.metadataChanged(metadata.nextOffset(), metadata.brokers().values(), now()));
-    times.metadataChanged(metadata.brokers().values(), controllerId(), now());
-    // A member that was fenced goes now.
+    durations.metadataChanged(metadata.brokers().values(), controllerId(), now());
+    // React to a newly fenced member immediately instead of at the next tick.
     timePassed();
   }
 
   private void onProcessEnded(ProcessEnded ended) {
     core.processEnded(ended.incarnation());
-    times.processEnded(FailoverCore.uidOf(ended.incarnation()), now());
+    durations.processEnded(FailoverCore.uidOf(ended.incarnation()), now());
   }
 
   private void onMemberChanged(MemberEvent event) {
     long uid = event.member().uniqueAddress().longUid();
     MemberStatus status = event.member().status();
     if (status == MemberStatus.leaving() || status == MemberStatus.exiting()) {
-      times.left(uid);
+      durations.left(uid);
     } else if (status == MemberStatus.removed() && !cluster.isTerminated()) {
-      // Not while this node ends: it sees all members as removed then.
-      times.removed(uid, now());
+      // A node that is shutting down sees all members as removed, which is not a failover.
+      durations.removed(uid, now());
       if (event instanceof ClusterEvent.MemberRemoved removed
           && removed.previousStatus() == MemberStatus.down()
           && uid != cluster.selfUniqueAddress().longUid()) {
@@ -210,7 +224,7 @@ final class FailoverActor extends AbstractActorWithTimers {
     provider.follow(core.rule());
     gate.openUntil(origin + Math.max(-1, core.leaseEndsAt()));
     gate.othersAreReady(core.ready(view));
-    times.takeComplete().forEach(it -> FailoverReporter.report(it, tidemark.failovers()));
+    durations.takeComplete().forEach(it -> FailoverReporter.report(it, tidemark.failovers()));
   }
 
   private List<String> voters() {
@@ -228,12 +242,12 @@ final class FailoverActor extends AbstractActorWithTimers {
   private void onConfirmed(Confirmed answer) {
     core.confirmed(answer.requestId(), answer.response(), now());
     if (answer.response() instanceof ControllerResponse.SessionConfirmed) {
-      times.confirmed(controllerId(), now());
+      durations.confirmed(controllerId(), now());
     }
     timePassed();
   }
 
-  /** By a member of another cluster that means nothing. */
+  /** Ignores a quarantine by a system outside this cluster, which cannot take over any entities. */
   private void onQuarantined(ThisActorSystemQuarantinedEvent event) {
     boolean byMember =
         membership.read().others().stream()
@@ -252,7 +266,7 @@ final class FailoverActor extends AbstractActorWithTimers {
       } else if (effect instanceof FailoverEffect.Down down) {
         down(down.member());
       } else if (effect instanceof FailoverEffect.ShutDownNode) {
-        endNode();
+        shutDownNode();
       } else if (effect instanceof FailoverEffect.Report report) {
         report(report);
       } else {
@@ -261,8 +275,8 @@ final class FailoverActor extends AbstractActorWithTimers {
     }
   }
 
-  /** As Akka does with a member that was removed. */
-  private void endNode() {
+  /** Stops this node's entities, and shuts the node down as Akka does with a downed member. */
+  private void shutDownNode() {
     gate.end();
     if (cluster.selfMember().status() == MemberStatus.removed()) {
       CoordinatedShutdown.get(getContext().getSystem())
@@ -283,8 +297,9 @@ final class FailoverActor extends AbstractActorWithTimers {
   }
 
   /**
-   * Akka removes a member only when it is unreachable, too, and would find that out much later. A
-   * member that lives learns of the quarantine as soon as it sends anything, and ends.
+   * Quarantines and downs a member. Akka removes a downed member only when it is also unreachable,
+   * which the failure detector would notice much later. If the member is still alive, it learns of
+   * the quarantine as soon as it sends a message, and shuts down.
    */
   private void down(OtherMember fenced) {
     for (Member member : cluster.state().getMembers()) {

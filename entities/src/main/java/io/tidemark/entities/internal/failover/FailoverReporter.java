@@ -8,7 +8,10 @@ import java.time.Duration;
 import java.time.Instant;
 import org.slf4j.Logger;
 
-/** Reports fail-overs to the log, and to metrics and dashboards. */
+/**
+ * Tells operators that a failed node's entities have moved to other nodes. It logs the cause and
+ * the downtime, and adds both to the history that the metrics and the dashboard read.
+ */
 final class FailoverReporter {
   private static final Logger LOG = EscapingLogger.of(FailoverReporter.class);
 

@@ -15,8 +15,13 @@ import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Finds settings of the application that undo a part of {@code entity-failover.conf}. It refuses
- * the start if all entities would be unsafe, and warns if only some are concerned.
+ * Checks at startup that the application has not overridden Akka settings on which fast failover
+ * depends.
+ *
+ * <p>{@code entity-failover.conf} installs mailboxes and dispatchers that pause a node's entities
+ * before another node may take them over. An application's own default mailbox, for example, would
+ * silently remove that protection, and an entity could run twice. This class refuses to start the
+ * node if all entities would be unprotected, and warns if only some actors or streams are affected.
  */
 final class FailoverSettingsCheck {
   /** The phase of the shutdown after which other nodes may start this node's entities. */

@@ -15,8 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 
 /**
- * Starts fast failover together with the node. {@code entity-failover.conf} lists this class as a
- * library extension.
+ * Starts fast failover together with the node. Fast failover lets Tidemark's controller quorum,
+ * instead of Akka's slower split-brain resolver, decide when a failed node's sharded entities and
+ * singletons restart elsewhere. {@code entity-failover.conf} lists this class as a library
+ * extension.
  *
  * <p>It is not a downing provider, because Akka refuses a joining node whose provider differs from
  * the cluster's, which would rule out a rolling deployment. The application keeps its provider, and

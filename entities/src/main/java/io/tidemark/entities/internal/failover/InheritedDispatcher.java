@@ -9,13 +9,17 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 
 /**
- * Replaces the type of Akka's default dispatcher, so that entities get threads with large stacks
- * unless their code chooses a dispatcher. Shards and singleton managers run on such threads, and
- * every actor or stream that is started from one inherits them. All others get the usual threads.
+ * Replaces Akka's default dispatcher, so that sharded entities, singletons and everything they
+ * start run on threads with large stacks, without any change to their code.
  *
- * <p>A stream of the system's materializer, such as a projection, is no child of its entity. Akka
- * looks its dispatcher up on the entity's thread, and has no other link between the two. {@link
- * InheritedMailbox.ForStreams} recognizes such a stream by its dispatcher.
+ * <p>Entities need such stacks because Akka unstashes commands recursively (see {@link
+ * DeepStackExecutor}). Shards and singleton managers are configured to run on these threads. When
+ * Akka looks up the default dispatcher from one of them, this class returns the entities'
+ * dispatcher; all other callers get ordinary threads.
+ *
+ * <p>This also identifies the streams that an entity starts with the system's materializer, which
+ * are not its children. {@link InheritedMailbox.ForStreams} recognizes them by their dispatcher,
+ * and pauses them together with the entity during a failover.
  */
 public final class InheritedDispatcher extends MessageDispatcherConfigurator
     implements CustomDispatchers.Owner {
@@ -25,7 +29,9 @@ public final class InheritedDispatcher extends MessageDispatcherConfigurator
   private final MessageDispatcher usual;
   private final MessageDispatcher forEntities;
 
-  /** Made by Akka, also for each other dispatcher that names no type. Those keep their threads. */
+  /**
+   * Called by Akka, also for other dispatchers that configure no type. They keep their own threads.
+   */
   public InheritedDispatcher(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
     usual = new LeaseCheckingDispatcher(this, this);

@@ -22,20 +22,25 @@ import io.tidemark.cluster.internal.replica.ReplicaSharding;
 import scala.Option;
 
 /**
- * Replaces Akka's default mailboxes. Every actor below a shard or a singleton's manager gets the
- * queue of {@link EntityMailbox}, so it waits with its entity. Sharding's replicators get a {@link
- * ReplicatorMessageQueue}, singleton managers a {@link RemovalMarginQueue}, and all others Akka's
- * own queue.
+ * Replaces Akka's default mailboxes, so that fast failover protects sharded entities and singletons
+ * without any change to their code.
  *
- * <p>A deployment with {@code **} cannot do this. It would replace a mailbox that the code has
- * chosen, and Akka refuses it for an actor with its parent's dispatcher.
+ * <p>It chooses a queue from the actor's position in the hierarchy. Every descendant of a shard or
+ * a singleton manager gets the queue of {@link EntityMailbox}, which withholds messages whenever
+ * another node might take the entity over. Cluster Sharding's replicators get a {@link
+ * ReplicatorMessageQueue} and singleton managers a {@link RemovalMarginQueue}, both of which adjust
+ * Akka's waiting times during a failover. Unrelated actors get Akka's usual queue.
+ *
+ * <p>A {@code **} wildcard in {@code akka.actor.deployment} cannot do this. It would override a
+ * mailbox that the code has chosen, and Akka refuses it for an actor that uses its parent's
+ * dispatcher.
  */
 public abstract class InheritedMailbox
     implements MailboxType, ProducesMessageQueue<EntityMailbox.Messages> {
 
   /** For {@code akka.actor.default-mailbox}. */
   public static final class ForClassic extends InheritedMailbox {
-    /** Made by Akka, of the mailbox's settings. */
+    /** Called by Akka with the mailbox's configuration. */
     public ForClassic(ActorSystem.Settings settings, Config config) {
       super(new UnboundedMailbox());
     }
@@ -43,7 +48,7 @@ public abstract class InheritedMailbox
 
   /** For classic actors with a stash. */
   public static final class ForStash extends InheritedMailbox {
-    /** Made by Akka, of the mailbox's settings. */
+    /** Called by Akka with the mailbox's configuration. */
     public ForStash(ActorSystem.Settings settings, Config config) {
       super(new UnboundedDequeBasedMailbox());
     }
@@ -51,7 +56,7 @@ public abstract class InheritedMailbox
 
   /** For typed actors. */
   public static final class ForTyped extends InheritedMailbox {
-    /** Made by Akka, of the mailbox's settings. */
+    /** Called by Akka with the mailbox's configuration. */
     public ForTyped(ActorSystem.Settings settings, Config config) {
       super(new SingleConsumerOnlyUnboundedMailbox());
     }
@@ -59,7 +64,7 @@ public abstract class InheritedMailbox
 
   /** For streams, also those that an entity starts with another materializer than its own. */
   public static final class ForStreams extends InheritedMailbox {
-    /** Made by Akka, of the mailbox's settings. */
+    /** Called by Akka with the mailbox's configuration. */
     public ForStreams(ActorSystem.Settings settings, Config config) {
       super(new SingleConsumerOnlyUnboundedMailbox());
     }

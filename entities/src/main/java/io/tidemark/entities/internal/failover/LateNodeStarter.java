@@ -18,11 +18,13 @@ import io.tidemark.internal.text.EscapingLogger;
 import org.slf4j.Logger;
 
 /**
- * Starts the node of a member that has the failover role but runs no node yet, as soon as it meets
- * another member with that role.
+ * Starts Tidemark in an actor system that is configured for fast failover but has not started its
+ * node yet, as soon as it meets another cluster member with fast failover.
  *
- * <p>The role promises that this member's entities stop without a lease, so the others take over
- * without a removal margin. A member that cannot keep the promise terminates its actor system.
+ * <p>{@code entity-failover.conf} gives the member a cluster role, which promises that its entities
+ * pause when it loses contact with the controller quorum. Other members rely on this and take those
+ * entities over without Akka's usual safety delay. Only a running node can keep the promise, so
+ * this actor terminates the actor system if the node cannot start.
  */
 final class LateNodeStarter extends AbstractActor {
   private static final Logger LOG = EscapingLogger.of(LateNodeStarter.class);

@@ -14,8 +14,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import scala.concurrent.duration.Duration;
 
 /**
- * Checks the lease for entities, and children of entities, whose own mailbox does not. Until the
- * first such actor starts, it behaves like Akka's dispatcher.
+ * A dispatcher that pauses entities with a custom mailbox when the node's lease expires. The lease
+ * is the controller quorum's time-limited permission to run sharded entities and singletons, and
+ * keeps them from running on two nodes. Tidemark's own mailbox checks it, but a custom mailbox does
+ * not. Until the first entity or child of an entity with such a mailbox starts, this class behaves
+ * like Akka's dispatcher.
  *
  * <p>From then on, each task handles only one message, and first suspends those actors if the lease
  * has expired. Akka handles a suspension before any ordinary message. A timer could not achieve

@@ -18,7 +18,11 @@ import java.util.Map;
 import java.util.Set;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Translates Akka's cluster state into the view that the failover core works with. */
+/**
+ * Copies Akka Cluster's current members and their reachability into a {@link
+ * ClusterMembershipView}, so that the logic that decides on failovers does not depend on Akka and
+ * can be tested without a cluster.
+ */
 record MembershipReader(Cluster cluster) {
   ClusterMembershipView read() {
     CurrentClusterState state = cluster.state();
@@ -60,11 +64,12 @@ record MembershipReader(Cluster cluster) {
 
   private Set<ClusterMembershipView.Observation> observations() {
     Set<ClusterMembershipView.Observation> unreachable = new HashSet<>();
-    for (Reachability.Record it :
+    for (Reachability.Record observation :
         CollectionConverters.asJava(cluster.readView().reachability().records())) {
-      if (!it.status().equals(Reachability.Reachable$.MODULE$)) {
+      if (!observation.status().equals(Reachability.Reachable$.MODULE$)) {
         unreachable.add(
-            new ClusterMembershipView.Observation(it.observer().longUid(), it.subject().longUid()));
+            new ClusterMembershipView.Observation(
+                observation.observer().longUid(), observation.subject().longUid()));
       }
     }
     return unreachable;

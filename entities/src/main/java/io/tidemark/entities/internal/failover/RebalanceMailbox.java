@@ -14,16 +14,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import scala.Option;
 
 /**
- * The mailbox of a shard coordinator's children, {@code tidemark.entities.rebalance-mailbox}. It
- * repeats each {@code ShardRegionTerminated} after every later message.
+ * Keeps a shard from being unavailable for the whole {@code handoff-timeout} when its node crashes
+ * during a rebalance. This is {@code tidemark.entities.rebalance-mailbox}, the mailbox of the shard
+ * coordinator's rebalance workers.
  *
- * <p>Akka moves a shard in two phases. If its region dies in the first one, Akka still waits for
- * that region in the second. The shard would be away for the whole {@code handoff-timeout}.
+ * <p>A worker first tells all regions that the shard will move, and then asks the owning region to
+ * stop it. If that region terminates during the first phase, Akka still waits for it in the second.
+ * This mailbox therefore delivers each {@code ShardRegionTerminated} again after every later
+ * message.
  */
 public final class RebalanceMailbox
     implements MailboxType, ProducesMessageQueue<UnboundedDequeBasedMailbox.MessageQueue> {
 
-  /** Made by Akka, of the mailbox's settings. */
+  /** Called by Akka with the mailbox's configuration. */
   public RebalanceMailbox(ActorSystem.Settings settings, Config config) {}
 
   @Override

@@ -13,13 +13,15 @@ import akka.dispatch.UnboundedDequeBasedMailbox;
 import java.time.Duration;
 
 /**
- * Delays the news that another member was removed, for a shard coordinator or a singleton manager.
+ * A mailbox queue for shard coordinators and singleton managers that can delay the news that
+ * another cluster member was removed.
  *
- * <p>After the split-brain resolver has removed a member, Akka waits for a <em>removal margin</em>
- * before it starts that member's entities elsewhere, so that the member has time to shut down. With
- * leases the margin is unnecessary, but Akka's actors read it only once. {@code
- * entity-failover.conf} therefore sets it to 1 ms, and this queue supplies the margin whenever the
- * application's downing provider is in charge.
+ * <p>After the split-brain resolver has removed a member, Akka waits for {@code
+ * down-removal-margin} before it starts that member's entities elsewhere, so that the member has
+ * time to shut down. Fast failover needs no margin, because it removes a member only after its
+ * entities have paused. But the resolver is still in charge while some members lack fast failover,
+ * and Akka reads the setting only once. {@code entity-failover.conf} therefore sets it to 1 ms, and
+ * this queue adds the delay when it is needed.
  */
 @SuppressWarnings("serial") // A queue is never serialized.
 class RemovalMarginQueue extends UnboundedDequeBasedMailbox.MessageQueue {

@@ -11,9 +11,14 @@ import scala.concurrent.duration.FiniteDuration;
 import scala.jdk.javaapi.DurationConverters;
 
 /**
- * The queue of sharding's replicators. It shortens the time for which a shard coordinator waits for
- * all nodes, also for one that has just died; the coordinator then retries. Akka's settings for
- * that time also limit the stores of remembered entities, where a time-out stops a whole shard.
+ * A mailbox queue for Cluster Sharding's Distributed Data replicators that shortens the timeout of
+ * a shard coordinator's reads and writes.
+ *
+ * <p>The coordinator may wait for an answer from a node that has just crashed, and retries only
+ * after the timeout, which delays the failover. Lowering Akka's own settings would also affect the
+ * store for remembered entities, where a timeout stops a whole shard. This queue therefore rewrites
+ * only the requests for the coordinator's state, to use {@code
+ * tidemark.entities.coordinator-timeout}.
  */
 @SuppressWarnings("serial") // A queue is never serialized.
 public final class ReplicatorMessageQueue extends UnboundedMailbox.MessageQueue {

@@ -14,19 +14,23 @@ import com.typesafe.config.Config;
 import scala.Option;
 
 /**
- * The mailbox of shard coordinators, {@code tidemark.entities.coordinator-mailbox}. It drops the
- * registration of a region whose node is not ready, and the region retries. So no allocation
- * strategy can move shards to a node where entities would wait for a lease.
+ * Keeps Akka's shard coordinators from allocating shards to nodes that cannot run entities yet.
+ * This is {@code tidemark.entities.coordinator-mailbox}.
  *
- * <p>It also ends the half second that a new coordinator waits for news of dead regions. Their node
- * has left the cluster by then, which the coordinator sees immediately.
+ * <p>With fast failover, a node's entities are paused until the controller quorum grants the node a
+ * lease. This mailbox drops the registration of a shard region on such a node, and the region
+ * retries. That works with any allocation strategy.
+ *
+ * <p>It also speeds up failover by skipping the half second for which a new coordinator waits to
+ * learn of terminated regions. Their node has already left the cluster by then, which the
+ * coordinator sees immediately.
  */
 public final class ShardCoordinatorMailbox
     implements MailboxType, ProducesMessageQueue<UnboundedDequeBasedMailbox.MessageQueue> {
 
   private static final Object INITIALIZED = ShardCoordinator$Internal$StateInitialized$.MODULE$;
 
-  /** Made by Akka, of the mailbox's settings. */
+  /** Called by Akka with the mailbox's configuration. */
   public ShardCoordinatorMailbox(ActorSystem.Settings settings, Config config) {}
 
   @Override

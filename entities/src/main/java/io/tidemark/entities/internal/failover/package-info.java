@@ -1,7 +1,19 @@
 /**
- * Connects the failover decisions of the package {@code lease} to Akka. An actor removes the
- * members whose session lease has ended, and mailboxes pause a node's entities while the node has
- * no lease, so that an entity never runs on two nodes. Start at {@code FastFailover}.
+ * Integrates fast failover with Akka, so that the sharded entities and singletons of a failed node
+ * restart elsewhere quickly, but never run on two nodes.
+ *
+ * <p>A node may run entities only while it holds a time-limited lease from the controller quorum.
+ * The package {@code lease} makes the decisions, and {@code FailoverActor} carries them out: it
+ * renews this node's lease, and downs the members whose lease has ended.
+ *
+ * <p>{@code EntityMailbox} enforces the lease by asking {@code EntityLeaseGate} before each
+ * message. {@code InheritedMailbox} and {@code InheritedDispatcher} replace Akka's defaults, so
+ * that this needs no change to the application's code, and {@code CustomMailboxGuard} covers
+ * entities with their own mailbox. The remaining mailboxes adjust how long Cluster Sharding waits
+ * during a failover.
+ *
+ * <p>Start with {@code FastFailover}, and with {@code entity-failover.conf}, which installs these
+ * classes.
  */
 @NullMarked
 package io.tidemark.entities.internal.failover;

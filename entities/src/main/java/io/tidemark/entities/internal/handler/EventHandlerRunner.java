@@ -31,8 +31,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /**
- * Passes the events of an entity type to the handler of an outbox or a projection. A failing event
- * holds up only its partition, until it succeeds, an operator skips it, or its entity is purged.
+ * Reads the events of one entity type from the replicated journal, and passes them in order to the
+ * application's handler in a projection or an outbox.
+ *
+ * <p>Each journal partition has its own stream, which emits the handler's results together with the
+ * position that the caller can store as its offset. If the handler fails, only that partition
+ * waits, until a retry succeeds, an operator skips the event, or the entity is purged (completely
+ * erased).
  *
  * @param <R> the handler's result for an event
  */
@@ -54,7 +59,7 @@ public final class EventHandlerRunner<E, R> {
   private final boolean skipsMigrated;
   private final Function<EventEnvelope<E>, CompletionStage<R>> handler;
   private final EventEnvelopeFactory envelopes;
-  private final SerialHandlerInvoker calls;
+  private final SerialHandlerInvoker invoker;
 
   /**
    * @param name for operators, such as outbox/orders
@@ -73,11 +78,11 @@ public final class EventHandlerRunner<E, R> {
     this.filter = ScanFilter.of(IndexKey.type(StreamId.Kind.EVENTS, entityType));
     this.handler = handler;
     this.envelopes = new EventEnvelopeFactory(stores);
-    this.calls = new SerialHandlerInvoker(stores.pool(), MAX_CALL);
+    this.invoker = new SerialHandlerInvoker(stores.pool(), MAX_CALL);
   }
 
   public SerialHandlerInvoker invoker() {
-    return calls;
+    return invoker;
   }
 
   public CompletionStage<Done> skip(String persistenceId, long sequenceNr) {
@@ -85,73 +90,74 @@ public final class EventHandlerRunner<E, R> {
         .pool()
         .deliver(
             stores.call(
-                it ->
-                    new SkippedEventStore(it.streams(), name)
+                started ->
+                    new SkippedEventStore(started.streams(), name)
                         .skip(persistenceId, sequenceNr)
                         .thenApply(done -> Done.getInstance())));
   }
 
-  /** Never ends by itself. Run it only once. */
+  /** Returns the endless stream of one partition's results. Materialize it only once. */
   public Source<Handled<R>, NotUsed> partition(int partition, LogPosition from) {
-    EventRetrier run =
-        new EventRetrier(stores.system(), calls, name, stores.journal().topic(), partition);
-    AtomicReference<LogPosition> at = new AtomicReference<>(from);
+    EventRetrier retrier =
+        new EventRetrier(stores.system(), invoker, name, stores.journal().topic(), partition);
+    AtomicReference<LogPosition> position = new AtomicReference<>(from);
     return ReaderRestarter.<Handled<R>>forEver(
-            run.name,
+            retrier.name,
             () ->
                 Source.completionStage(
                         stores.call(
-                            it ->
-                                new ReaderEntityTypeCheck(it.streams(), name, partition)
+                            started ->
+                                new ReaderEntityTypeCheck(started.streams(), name, partition)
                                     .require(entityType)
-                                    .thenApply(done -> at.get())))
+                                    .thenApply(done -> position.get())))
                     .flatMapConcat(
                         start ->
                             reader.read(
                                 filter,
                                 Map.of(partition, new QueryStartPosition(start, 0)),
                                 QueryMode.LIVE_WITH_PROGRESS,
-                                () -> found -> handle(run, found))))
+                                () -> found -> handle(retrier, found))))
         .map(
-            it -> {
-              at.set(it.after());
-              return it;
+            handled -> {
+              position.set(handled.after());
+              return handled;
             })
         .watchTermination(
             (started, ended) -> {
-              ForeignStages.detach(ended).whenComplete((done, failure) -> run.stop());
+              ForeignStages.detach(ended).whenComplete((done, failure) -> retrier.stop());
               return started;
             });
   }
 
-  private CompletionStage<Handled<R>> handle(EventRetrier run, ScanResult found) {
+  private CompletionStage<Handled<R>> handle(EventRetrier retrier, ScanResult found) {
     CompletionStage<List<R>> results =
         found.entry() == null
             ? CompletableFuture.completedFuture(List.of())
             : reader
                 .eventsOf(found.entry(), skipsMigrated)
-                .thenCompose(events -> handleWrite(run, found, events));
+                .thenCompose(events -> handleWrite(retrier, found, events));
     return results.thenApply(
-        it -> new Handled<>(found.partition(), found.after(), found.entry() != null, it));
+        values -> new Handled<>(found.partition(), found.after(), found.entry() != null, values));
   }
 
   /**
    * Handles the events of one atomic write in order. A purge discards the results of all of them.
    */
   private CompletionStage<List<R>> handleWrite(
-      EventRetrier run, ScanResult found, List<StoredEvent> events) {
+      EventRetrier retrier, ScanResult found, List<StoredEvent> events) {
     StreamId id = found.entry().id();
     SharedJournalReader.PurgeCheck purge = reader.purgeCheck(id, found.checkedTo());
     List<R> results = new ArrayList<>();
     CompletionStage<Boolean> purged = CompletableFuture.completedFuture(false);
     for (StoredEvent stored : events) {
-      JournalEvent event = new JournalEvent(run, found, purge, stored);
+      JournalEvent event = new JournalEvent(retrier, found, purge, stored);
       purged =
           purged.thenCompose(
               isPurged ->
                   isPurged
                       ? CompletableFuture.completedFuture(true)
-                      : run.deliver(id.persistenceId(), stored.sequenceNr(), event)
+                      : retrier
+                          .deliver(id.persistenceId(), stored.sequenceNr(), event)
                           .thenApply(
                               outcome -> {
                                 results.addAll(outcome.results());
@@ -162,17 +168,17 @@ public final class EventHandlerRunner<E, R> {
   }
 
   private final class JournalEvent implements EventRetrier.Event<R> {
-    private final EventRetrier run;
+    private final EventRetrier retrier;
     private final ScanResult found;
     private final SharedJournalReader.PurgeCheck purge;
     private final StoredEvent stored;
 
     JournalEvent(
-        EventRetrier run,
+        EventRetrier retrier,
         ScanResult found,
         SharedJournalReader.PurgeCheck purge,
         StoredEvent stored) {
-      this.run = run;
+      this.retrier = retrier;
       this.found = found;
       this.purge = purge;
       this.stored = stored;
@@ -186,7 +192,7 @@ public final class EventHandlerRunner<E, R> {
     private CompletionStage<Outcome<R>> handleUnlessPurged(boolean isPurged) {
       List<R> results = new ArrayList<>();
       CompletionStage<?> all = CompletableFuture.completedFuture(null);
-      if (!isPurged && !run.isStopped()) {
+      if (!isPurged && !retrier.isStopped()) {
         // An event adapter can turn one stored event into several.
         for (EventEnvelope<E> envelope : envelopes.<E>numbered(found.entry().id(), stored)) {
           all = all.thenCompose(before -> handler.apply(envelope)).thenAccept(results::add);

@@ -18,7 +18,11 @@ import java.time.Duration;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 
-/** Restarts projections and outboxes after a failure. */
+/**
+ * Keeps the streams of projections and outboxes running by restarting them with exponential
+ * backoff. No caller is waiting for these background streams, so each failure is also logged and
+ * shown in the cluster's status. The class also validates the names of projections and outboxes.
+ */
 public final class ReaderRestarter {
   private static final Logger LOG = EscapingLogger.of(ReaderRestarter.class);
   private static final RestartSettings BACKOFF =
@@ -30,7 +34,10 @@ public final class ReaderRestarter {
 
   private ReaderRestarter() {}
 
-  /** The status shows a failure for a minute, or until the stream is stopped on this node. */
+  /**
+   * Returns a source that restarts indefinitely. The cluster's status shows a failure for a minute,
+   * or until the stream is stopped on this node.
+   */
   public static <T> Source<T, NotUsed> forEver(String what, Supplier<Source<T, ?>> source) {
     return Source.<T, NotUsed>fromMaterializer(
             (materializer, attributes) -> {
@@ -66,7 +73,7 @@ public final class ReaderRestarter {
                 if (message instanceof Ended it && it.run().equals(run)) {
                   throw new IllegalStateException("its stream has ended", it.failure());
                 }
-                // A restart of the actor ends the stream before it.
+                // Ignore the end of an older stream, which a restart of this actor has aborted.
                 return message instanceof Ended ? Behaviors.same() : Behaviors.stopped();
               });
         });

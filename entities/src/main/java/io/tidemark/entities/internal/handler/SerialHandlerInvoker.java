@@ -10,11 +10,15 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
- * Calls an application's handler for one event at a time. A call that takes too long is reported,
- * and no longer holds up the events of other partitions. Thread-safe.
+ * Invokes the event handler of a projection or an outbox for one event at a time, even though the
+ * events come from several partitions that are read in parallel. This class is thread-safe.
+ *
+ * <p>A handler that never completes must not block all partitions. After a time limit, the
+ * invocation is therefore reported as {@link Overdue}, and the next one starts while it is still
+ * running.
  */
 public final class SerialHandlerInvoker {
-  /** A call that still runs. */
+  /** Signals that an invocation has exceeded the time limit and is still running. */
   public static final class Overdue extends RuntimeException {
     Overdue(Duration limit) {
       super("its handler has not completed for %s s".formatted(limit.toSeconds()));

@@ -10,9 +10,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** Recovers and changes durable states, in the order of each entity's calls. */
+/**
+ * Reads, writes and deletes the state of {@code DurableStateBehavior} entities in the replicated
+ * journal, on behalf of Tidemark's durable state store plugin.
+ *
+ * <p>It serializes the values and runs each entity's operations in the order of their arrival, so
+ * that the recovery of a restarted entity cannot overtake its last write.
+ */
 public final class DurableStateOperations {
-  private final PerEntitySequencer order = new PerEntitySequencer();
+  private final PerEntitySequencer sequencer = new PerEntitySequencer();
   private final JournalStores stores;
   private final PayloadSerialization payloads;
 
@@ -26,10 +32,11 @@ public final class DurableStateOperations {
         .pool()
         .deliver(
             stores.call(
-                order,
+                sequencer,
                 id,
-                it ->
-                    it.states()
+                started ->
+                    started
+                        .states()
                         .recover(id)
                         .thenComposeAsync(state -> read(id, state), stores.serializers())));
   }
@@ -37,7 +44,7 @@ public final class DurableStateOperations {
   /** Unlike {@link #get}, it does not wait for changes in flight. */
   public CompletionStage<GetObjectResult<Object>> peek(String id) {
     return stores
-        .call(it -> it.states().get(id))
+        .call(started -> started.states().get(id))
         .thenComposeAsync(state -> read(id, state), stores.serializers());
   }
 
@@ -47,9 +54,9 @@ public final class DurableStateOperations {
         .map(it -> payloads.readAsync(id, it))
         .orElseGet(() -> CompletableFuture.completedFuture(null))
         .thenApply(
-            it ->
+            value ->
                 new GetObjectResult<>(
-                    Optional.ofNullable(it), state.map(State::revision).orElse(0L)));
+                    Optional.ofNullable(value), state.map(State::revision).orElse(0L)));
   }
 
   public CompletionStage<Done> put(String id, long revision, Object value, String tag) {
@@ -57,23 +64,25 @@ public final class DurableStateOperations {
     return stores
         .pool()
         .deliver(
-            done(
+            changeInOrder(
                 id,
-                it ->
+                states ->
                     payloads
                         .writeAsync(id, value)
-                        .thenCompose(bytes -> it.put(id, revision, now, tag, bytes))));
+                        .thenCompose(bytes -> states.put(id, revision, now, tag, bytes))));
   }
 
   public CompletionStage<Done> delete(String id, long revision) {
     return stores
         .pool()
-        .deliver(done(id, it -> it.delete(id, revision, System.currentTimeMillis())));
+        .deliver(changeInOrder(id, it -> it.delete(id, revision, System.currentTimeMillis())));
   }
 
-  private CompletionStage<Done> done(
+  private CompletionStage<Done> changeInOrder(
       String id, Function<StateStore, CompletionStage<Void>> change) {
     return stores.call(
-        order, id, it -> change.apply(it.states()).thenApply(done -> Done.getInstance()));
+        sequencer,
+        id,
+        started -> change.apply(started.states()).thenApply(done -> Done.getInstance()));
   }
 }

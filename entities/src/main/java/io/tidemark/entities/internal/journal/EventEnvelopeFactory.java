@@ -17,10 +17,14 @@ import java.util.stream.Stream;
 import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Turns stored events into those of the application, through the journal's event adapters. */
+/**
+ * Builds the {@code EventEnvelope}s that persistence queries, projections and outboxes give to the
+ * application. It deserializes each stored event and applies the journal's event adapters, so that
+ * readers see the same events as a recovering entity.
+ */
 public final class EventEnvelopeFactory {
   // <!-- akka -->
-  /** Those of Akka 2.6 have none. */
+  /** Whether envelopes can carry tags, which they cannot in Akka 2.6. */
   private static final boolean HAS_TAGS =
       Stream.of(EventEnvelope.class.getMethods()).anyMatch(it -> it.getName().equals("tags"));
 
@@ -34,7 +38,7 @@ public final class EventEnvelopeFactory {
     this.adapters = Persistence.get(stores.system()).adaptersFor(stores.journalPluginId());
   }
 
-  /** An adapter may make any number of events from one. Each still needs its offset. */
+  /** Returns a function for each event that the adapter yields. The caller supplies the offset. */
   @SuppressWarnings("unchecked")
   public <E> List<Function<Offset, EventEnvelope<E>>> of(StreamId id, StoredEvent stored) {
     String entity = id.persistenceId();
@@ -43,11 +47,11 @@ public final class EventEnvelopeFactory {
     var adapted = adapt(entity, event, stored);
     return CollectionConverters.asJava(adapted.events()).stream()
         .<Function<Offset, EventEnvelope<E>>>map(
-            it -> offset -> envelope(id, stored, (E) it, metadata, offset))
+            adaptedEvent -> offset -> envelope(id, stored, (E) adaptedEvent, metadata, offset))
         .toList();
   }
 
-  /** In a stream, an {@link Error} would end the JVM. */
+  /** Wraps an adapter's {@link Error}, because Akka would exit the JVM if a stream threw it. */
   private EventSeq adapt(String entity, Object event, StoredEvent stored) {
     try {
       return adapters.get(event.getClass()).fromJournal(event, stored.adapterManifest());
@@ -60,7 +64,7 @@ public final class EventEnvelopeFactory {
     }
   }
 
-  /** A snapshot in the place of the events up to it. */
+  /** Presents a snapshot as one event, which replaces all events up to its sequence number. */
   @SuppressWarnings("unchecked")
   public <S, E> Function<Offset, EventEnvelope<E>> of(
       StreamId id, SnapshotStore.Snapshot snapshot, Function<S, E> transform) {
@@ -106,7 +110,7 @@ public final class EventEnvelopeFactory {
         id.slice());
   }
 
-  /** With the sequence number as the offset. */
+  /** Returns envelopes whose offset is the event's sequence number. */
   public <E> List<EventEnvelope<E>> numbered(StreamId id, StoredEvent stored) {
     Offset offset = Offset.sequence(stored.sequenceNr());
     return this.<E>of(id, stored).stream().map(it -> it.apply(offset)).toList();

@@ -30,17 +30,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Akka's journal plugin. It keeps the order of each entity's calls, and runs none of the
- * application's code itself. It is no {@code AsyncWriteJournal}, which orders the replies to all
- * entities: one slow write would stop them all.
+ * The Akka Persistence journal plugin that writes, replays and deletes events in Tidemark's
+ * replicated log.
+ *
+ * <p>It implements Akka's journal protocol directly. The usual base class, {@code
+ * AsyncWriteJournal}, sends the write replies for all entities in one global order, so a single
+ * partition without a leader would stall every entity on the node. This actor preserves the order
+ * only for each entity. Serializers and event adapters run on other threads, because they may
+ * block.
  */
 public final class JournalPlugin extends AbstractActor {
   public static final String ID = "tidemark.entities.journal";
 
-  /** The names of a migration's actors begin with it. They can read a closed journal. */
+  /**
+   * The name prefix of a journal migration's actors. They may replay from a journal that the
+   * migration has closed to entities.
+   */
   public static final String MIGRATION = "tidemark-migration-";
 
-  /** Akka's replay has no back-pressure. So the next page waits while so many are queued. */
+  /** Akka's replay has no backpressure, so it pauses while this many pages wait in the mailbox. */
   private static final int MAX_QUEUED_PAGES = 4;
 
   private static final Duration QUEUE_CHECK = Duration.ofMillis(10);
@@ -49,14 +57,14 @@ public final class JournalPlugin extends AbstractActor {
   private final boolean publishes =
       system.settings().config().hasPath("akka.persistence.publish-plugin-commands")
           && system.settings().config().getBoolean("akka.persistence.publish-plugin-commands");
-  private final PerEntitySequencer order = new PerEntitySequencer();
+  private final PerEntitySequencer sequencer = new PerEntitySequencer();
   private final JournalStores stores;
-  private final PersistentEventConverter format;
+  private final PersistentEventConverter converter;
 
-  /** Made by Akka. */
+  /** Called by Akka through reflection. */
   public JournalPlugin(Config settings, String pluginId) {
     stores = JournalStores.of(system, pluginId);
-    format =
+    converter =
         new PersistentEventConverter(
             new PayloadSerialization(system),
             Persistence.get(system).adaptersFor(pluginId, settings.atPath(pluginId)));
@@ -77,7 +85,7 @@ public final class JournalPlugin extends AbstractActor {
         .build();
   }
 
-  private EntityIncarnation begin(ActorRef actor, String persistenceId) {
+  private EntityIncarnation newIncarnation(ActorRef actor, String persistenceId) {
     CustomDispatchers.entityStarts(actor);
     EntityIncarnation fresh = new EntityIncarnation(persistenceId);
     stores.incarnations().put(getContext().watch(actor), fresh);
@@ -90,15 +98,16 @@ public final class JournalPlugin extends AbstractActor {
     EntityIncarnation known = stores.incarnations().get(request.persistentActor());
     boolean continues = known != null && (id == null || id.equals(known.persistenceId()));
     EntityIncarnation writer =
-        continues ? known : begin(request.persistentActor(), id == null ? "" : id);
+        continues ? known : newIncarnation(request.persistentActor(), id == null ? "" : id);
     ActorRef self = self();
-    // The actor sends its next batch after the first reply, so the replies are in the order, too.
+    // The actor can send its next batch after the first reply. Replying inside the sequenced task
+    // keeps the replies to two batches from interleaving.
     CompletionStage<?> written =
-        order.run(
+        sequencer.run(
             writer.persistenceId(),
             () ->
                 stores
-                    .callAsync(it -> batch.store(it.events(), writer, format))
+                    .callAsync(started -> batch.store(started.events(), writer, converter))
                     .whenComplete((done, failure) -> batch.reply(failure, self)));
     stores.writes().track(writer.persistenceId(), written);
   }
@@ -107,17 +116,18 @@ public final class JournalPlugin extends AbstractActor {
     String id = request.persistenceId();
     long to = request.toSequenceNr();
     long since = stores.since(request.persistentActor(), id);
-    // It follows the earlier writes. Later ones wait only until "all" is a number below theirs.
+    // The deletion waits for earlier writes. Later writes wait only until "delete all" has been
+    // resolved to a sequence number, so that they are not deleted too.
     CompletionStage<?> deleted =
         stores
             .call(
-                order,
+                sequencer,
                 id,
-                it ->
+                started ->
                     to == Long.MAX_VALUE
-                        ? it.events().head(id).thenApply(StreamHead::number)
+                        ? started.events().head(id).thenApply(StreamHead::number)
                         : CompletableFuture.completedFuture(to))
-            .thenCompose(last -> stores.call(it -> it.events().delete(id, last, since)));
+            .thenCompose(last -> stores.call(started -> started.events().delete(id, last, since)));
     stores.writes().track(id, deleted);
     deleted
         .handle(
@@ -133,26 +143,26 @@ public final class JournalPlugin extends AbstractActor {
     String id = request.persistenceId();
     long from = request.fromSequenceNr();
     RecoveryAttempt recovery = RecoveryPermitsMailbox.recoveryOf(system, request.persistentActor());
-    EntityIncarnation actor = begin(request.persistentActor(), id);
+    EntityIncarnation actor = newIncarnation(request.persistentActor(), id);
     boolean onlyReads = request.persistentActor().path().name().startsWith(MIGRATION);
     Optional<EntityHeads> known = recovery.validHeads(id, stores.writes());
     stores
         .read(
-            order,
+            sequencer,
             id,
-            it ->
+            started ->
                 onlyReads
-                    ? it.events().head(id)
-                    : recovery.withoutPermit(actor.recover(it.events(), from - 1, known)))
+                    ? started.events().head(id)
+                    : recovery.withoutPermit(actor.recover(started.events(), from - 1, known)))
         .thenCompose(
             head ->
                 stores
                     .call(
-                        it ->
+                        started ->
                             deliver(
                                 request,
                                 recovery,
-                                it.events().replay(id, head, from, request.toSequenceNr()),
+                                started.events().replay(id, head, from, request.toSequenceNr()),
                                 request.max(),
                                 Integer.MAX_VALUE))
                     .thenApply(done -> head.number()))
@@ -211,7 +221,7 @@ public final class JournalPlugin extends AbstractActor {
       // A failure must not overtake the earlier events.
       var read =
           CompletableFuture.completedFuture(event)
-              .thenCompose(it -> format.replayed(request.persistenceId(), it));
+              .thenCompose(it -> converter.replayed(request.persistenceId(), it));
       sent =
           sent.thenAcceptBoth(
               read,

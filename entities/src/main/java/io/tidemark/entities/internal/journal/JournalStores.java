@@ -30,8 +30,14 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * The stores of one journal, which is a block of settings with its plugins. The first use starts
- * the node, on a thread that may block.
+ * Holds what the persistence plugins and queries of one replicated journal share within an actor
+ * system: the stores for events, snapshots and durable state, and the threads for the application's
+ * serializers.
+ *
+ * <p>A journal is identified by the configuration block that contains its plugins, by default
+ * {@code tidemark.entities}, and has its own topic. Akka may create a plugin before the Tidemark
+ * node runs. The first use therefore starts the node in the background, and operations passed to
+ * {@code call} wait for it without blocking a thread.
  */
 public final class JournalStores {
   /** Precedes a projection's name in the ID of its state, and its entity type in the tag. */
@@ -163,7 +169,9 @@ public final class JournalStores {
     return writes;
   }
 
-  /** Of the running actors. The journal plugin adds and removes them. */
+  /**
+   * Returns the write state of each running persistent actor, which the journal plugin maintains.
+   */
   Map<ActorRef, EntityIncarnation> incarnations() {
     return incarnations;
   }

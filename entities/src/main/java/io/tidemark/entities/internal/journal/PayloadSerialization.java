@@ -25,7 +25,11 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 import scala.jdk.javaapi.OptionConverters;
 
-/** Converts an application's objects with Akka's serializers. Its errors name the entity. */
+/**
+ * Serializes and deserializes events, snapshots and durable state for the replicated journal, using
+ * the application's Akka serializers. A failure becomes a {@code JournalException} that names the
+ * persistence ID and says how to fix the problem.
+ */
 public final class PayloadSerialization {
   private static final long ASYNC_TIMEOUT_SECONDS = 30;
 
@@ -44,12 +48,12 @@ public final class PayloadSerialization {
     }
   }
 
-  /** No thread waits for an {@link AsyncSerializer}. */
+  /** Serializes a value without blocking a thread on an {@link AsyncSerializer}. */
   public CompletionStage<SerializedPayload> writeAsync(String persistenceId, Object value) {
     try {
       Serializer serializer = serialization.findSerializerFor(value);
       if (serializer instanceof AsyncSerializer async) {
-        return limited(() -> async.toBinaryAsync(value))
+        return withTimeout(() -> async.toBinaryAsync(value))
             .thenApply(bytes -> payloadOf(serializer, value, bytes))
             .exceptionally(
                 e -> {
@@ -73,11 +77,11 @@ public final class PayloadSerialization {
     }
   }
 
-  /** Other serializers than an {@link AsyncSerializer} throw at once. */
+  /** Deserializes a value. A synchronous serializer's failure is thrown directly. */
   public CompletionStage<Object> readAsync(String persistenceId, SerializedPayload payload) {
     Option<Serializer> known = serialization.serializerByIdentity().get(payload.serializerId());
     return known.isDefined() && known.get() instanceof AsyncSerializer async
-        ? limited(() -> async.fromBinaryAsync(bytesOf(payload), payload.manifest()))
+        ? withTimeout(() -> async.fromBinaryAsync(bytesOf(payload), payload.manifest()))
             .exceptionally(
                 e -> {
                   throw unreadable(persistenceId, payload, FailureCauses.cause(e));
@@ -85,8 +89,11 @@ public final class PayloadSerialization {
         : CompletableFuture.completedFuture(read(persistenceId, payload));
   }
 
-  /** The entity's later calls wait for it, also those of its next recovery. */
-  private <T> CompletionStage<T> limited(Supplier<Future<T>> call) {
+  /**
+   * Adds a timeout, because a serializer that never completes would block all later operations of
+   * the entity, including its next recovery.
+   */
+  private <T> CompletionStage<T> withTimeout(Supplier<Future<T>> call) {
     Future<T> result =
         Serialization$.MODULE$.withTransportInformation(serialization.system(), call::get);
     return ForeignStages.detach(FutureConverters.asJava(result))
@@ -95,7 +102,7 @@ public final class PayloadSerialization {
         .orTimeout(ASYNC_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** The results in their order, when all are there. */
+  /** Waits for all stages, and returns their results in the same order. */
   static <T> CompletionStage<List<T>> all(List<CompletionStage<T>> stages) {
     return CompletableFuture.allOf(
             stages.stream()

@@ -13,7 +13,11 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Converts the events of persistent actors, with one plugin's event adapters. */
+/**
+ * Converts between Akka's {@code PersistentRepr} and the serialized events in the replicated
+ * journal. It extracts tags and applies the event adapters, which the journal plugin must do itself
+ * because it does not extend {@code AsyncWriteJournal}.
+ */
 record PersistentEventConverter(PayloadSerialization payloads, EventAdapters adapters) {
   CompletionStage<StoredEvent> stored(PersistentRepr repr) {
     EventAdapter adapter = adapters.get(repr.payload().getClass());

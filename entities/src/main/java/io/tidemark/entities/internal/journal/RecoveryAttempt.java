@@ -12,8 +12,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt of an actor to recover, for as long as it has its permit. Akka does not check that
- * the snapshot and the events that the actor gets belong together. Thread-safe.
+ * The state that the snapshot plugin and the journal plugin share during one recovery of a
+ * persistent actor, from the grant of Akka's recovery permit until its return. This class is
+ * thread-safe.
+ *
+ * <p>Akka loads the snapshot and the events separately, and does not check that they fit together.
+ * If events were deleted in favour of a snapshot that the actor has missed, this class fails the
+ * recovery instead of letting it produce a wrong state. It also discards the rest of a replay after
+ * the actor has restarted, and lets the replay reuse the highest sequence number found during the
+ * snapshot lookup.
  */
 final class RecoveryAttempt {
   record Lend(RecoveryAttempt attempt) implements NoSerializationVerificationNeeded {}

@@ -12,7 +12,9 @@ import java.util.Set;
 import java.util.function.IntSupplier;
 
 /**
- * Decides which entities may recover. This is a pure core; times are monotonic nanoseconds.
+ * Limits how many persistent actors recover at a time on a node, replacing Akka's handling of
+ * {@code max-concurrent-recoveries} so that many entities recover faster after a failover. It
+ * performs no I/O; times are monotonic nanoseconds.
  *
  * <p>A short recovery mostly waits for a partition leader to say where the entity's records end.
  * These lookups are sent in batches, which stay nearly empty if Akka's 50 permits are spread over

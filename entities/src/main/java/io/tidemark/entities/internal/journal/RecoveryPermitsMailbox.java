@@ -30,14 +30,20 @@ import java.util.function.IntSupplier;
 import scala.Option;
 
 /**
- * Redirects requests for recovery permits from Akka's permitter to an actor that follows {@link
- * RecoveryPermits}. With Akka's own, entities that only wait for a partition leader would take all
- * permits. Raising {@code max-concurrent-recoveries} instead would remove the limit on replays,
- * also for the application's other journals.
+ * Replaces Akka's {@code RecoveryPermitter}, the actor that enforces {@code
+ * max-concurrent-recoveries}. As that actor's mailbox, it redirects all requests to an actor that
+ * follows {@link RecoveryPermits}.
+ *
+ * <p>With Akka's permitter, entities that are only waiting for a partition leader could hold all
+ * permits and keep every other entity from recovering. Raising the setting instead would remove the
+ * limit on concurrent replays, also for the application's other journals.
  */
 public final class RecoveryPermitsMailbox
     implements MailboxType, ProducesMessageQueue<UnboundedMailbox.MessageQueue> {
-  /** They all recover at once when their partition returns. */
+  /**
+   * Limits the stalled recoveries that do not count, because they all resume when their partition
+   * returns.
+   */
   private static final int MAX_EXEMPT = 5_000;
 
   private static final Duration CHECK = Duration.ofMillis(50);
@@ -64,7 +70,7 @@ public final class RecoveryPermitsMailbox
     }
   }
 
-  /** Made by Akka, of the mailbox's settings. */
+  /** Called by Akka with the mailbox's configuration. */
   public RecoveryPermitsMailbox(ActorSystem.Settings settings, Config config) {}
 
   /**
@@ -74,7 +80,10 @@ public final class RecoveryPermitsMailbox
     Id.INSTANCE.get(system).permits().tell(new Exempt(recoveries), ActorRef.noSender());
   }
 
-  /** An actor without a permit, such as a migration's, gets one that never ends. */
+  /**
+   * Returns the actor's current recovery. An actor without a permit, such as a journal migration's
+   * reader, gets an attempt that never ends.
+   */
   static RecoveryAttempt recoveryOf(ClassicActorSystemProvider system, ActorRef actor) {
     return Id.INSTANCE.get(system).granted().getOrDefault(actor, new RecoveryAttempt(actor, null));
   }
@@ -150,7 +159,7 @@ public final class RecoveryPermitsMailbox
       }
     }
 
-    /** So all messages of a replay reach the actor before its next permit does. */
+    /** Ends the actor's recovery, so that no replayed event can arrive after its next permit. */
     private void revoke(ActorRef actor) {
       Optional.ofNullable(granted.remove(actor)).ifPresent(RecoveryAttempt::end);
       permits.release(actor, System.nanoTime());

@@ -22,8 +22,12 @@ import java.util.stream.Stream;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Stops the sharded entities and singletons of a single node before it gives up its partitions and
- * its lease. No other node could take the entities' last writes.
+ * Stops sharded entities and singletons early in the coordinated shutdown of a cluster that has
+ * only one node.
+ *
+ * <p>Entities may still persist events while they stop. In a larger cluster, other nodes take over
+ * the journal's partitions and accept those writes. A single node has no such successor, so its
+ * entities must finish before the journal shuts down.
  */
 final class SingleNodeEntityShutdown {
   private static final String PHASE = "tidemark-stop-entities";
@@ -77,8 +81,8 @@ final class SingleNodeEntityShutdown {
     return children
         .filter(it -> !it.path().name().startsWith("$"))
         .map(
-            it ->
-                ForeignStages.detach(Source.never().watch(it).run(system))
+            singleton ->
+                ForeignStages.detach(Source.never().watch(singleton).run(system))
                     .exceptionally(ended -> Done.getInstance()));
   }
 

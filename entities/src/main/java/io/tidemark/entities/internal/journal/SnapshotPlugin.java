@@ -22,12 +22,16 @@ import java.util.function.Consumer;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 
-/** Akka's snapshot store plugin. */
+/**
+ * The Akka Persistence snapshot store plugin, which keeps an entity's snapshots in Tidemark's
+ * replicated journal so that they are available on every node. It serializes the snapshots, and
+ * runs each entity's saves, loads and deletions in the order of their arrival.
+ */
 public final class SnapshotPlugin extends AtomicSnapshotStore {
   public static final String ID = "tidemark.entities.snapshot-store";
 
   private final ActorSystem<?> system = Adapter.toTyped(context().system());
-  private final PerEntitySequencer order = new PerEntitySequencer();
+  private final PerEntitySequencer sequencer = new PerEntitySequencer();
 
   private final String pluginId;
 
@@ -92,16 +96,17 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
     recovery.loadsSnapshot(
         () ->
             stores
-                .call(it -> it.snapshots().load(persistenceId, rangeOf(criteria)))
+                .call(started -> started.snapshots().load(persistenceId, rangeOf(criteria)))
                 .thenApply(found -> found.map(Snapshot::sequenceNr).orElse(0L)));
     LocalWriteTracker.Stamp stamp = stores.writes().stamp(persistenceId);
     Consumer<EntityHeads> remember = heads -> recovery.rememberHeads(heads, stamp);
     return FutureConverters.asScala(
         stores.read(
-            order,
+            sequencer,
             persistenceId,
-            it ->
-                it.snapshots()
+            started ->
+                started
+                    .snapshots()
                     .loadForRecovery(
                         persistenceId, rangeOf(criteria), remember, recovery::withoutPermit)
                     .thenCompose(found -> selected(persistenceId, found))));
@@ -114,12 +119,15 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
         : stores.callAsync(it -> deserialize(id, found.get()));
   }
 
-  private CompletionStage<Optional<SelectedSnapshot>> deserialize(String id, Snapshot it) {
+  private CompletionStage<Optional<SelectedSnapshot>> deserialize(String id, Snapshot snapshot) {
     var metadata =
         new SnapshotMetadata(
-            id, it.sequenceNr(), it.timestamp(), payloads.readMetadata(id, it.metadata()));
+            id,
+            snapshot.sequenceNr(),
+            snapshot.timestamp(),
+            payloads.readMetadata(id, snapshot.metadata()));
     return payloads
-        .readAsync(id, it.state())
+        .readAsync(id, snapshot.state())
         .thenApply(state -> Optional.of(new SelectedSnapshot(metadata, state)));
   }
 
@@ -132,18 +140,20 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
     long since = stores.since(sender(), id);
     return FutureConverters.asScala(
         stores.call(
-            order,
+            sequencer,
             id,
-            it ->
+            started ->
                 stored(metadata, state)
-                    .thenCompose(snapshot -> it.snapshots().save(id, snapshot, since))));
+                    .thenCompose(snapshot -> started.snapshots().save(id, snapshot, since))));
   }
 
-  private CompletionStage<Snapshot> stored(SnapshotMetadata it, Object state) {
-    var metadata = payloads.writeMetadata(it.persistenceId(), it.metadata());
+  private CompletionStage<Snapshot> stored(SnapshotMetadata descriptor, Object state) {
+    var metadata = payloads.writeMetadata(descriptor.persistenceId(), descriptor.metadata());
     return payloads
-        .writeAsync(it.persistenceId(), state)
-        .thenApply(bytes -> new Snapshot(it.sequenceNr(), it.timestamp(), bytes, metadata));
+        .writeAsync(descriptor.persistenceId(), state)
+        .thenApply(
+            bytes ->
+                new Snapshot(descriptor.sequenceNr(), descriptor.timestamp(), bytes, metadata));
   }
 
   /** The timestamp 0 means any. */
@@ -168,11 +178,16 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
     long since = stores.since(sender(), persistenceId);
     return FutureConverters.asScala(
         stores.call(
-            order, persistenceId, it -> it.snapshots().delete(persistenceId, range, since)));
+            sequencer,
+            persistenceId,
+            started -> started.snapshots().delete(persistenceId, range, since)));
   }
 
-  private static SnapshotRange rangeOf(SnapshotSelectionCriteria it) {
+  private static SnapshotRange rangeOf(SnapshotSelectionCriteria criteria) {
     return new SnapshotRange(
-        it.minSequenceNr(), it.maxSequenceNr(), it.minTimestamp(), it.maxTimestamp());
+        criteria.minSequenceNr(),
+        criteria.maxSequenceNr(),
+        criteria.minTimestamp(),
+        criteria.maxTimestamp());
   }
 }

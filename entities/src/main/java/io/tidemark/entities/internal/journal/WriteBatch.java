@@ -19,8 +19,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * The writes and deferred calls that an actor has sent together. A time-out is a failure, never a
- * rejection: the event may be stored.
+ * Handles one {@code WriteMessages} request of a persistent actor for the journal plugin. It
+ * serializes and stores the events, and sends the replies that Akka expects for each event and each
+ * {@code defer}.
+ *
+ * <p>Akka distinguishes a rejection, which promises that an event was not stored, from a failure,
+ * after which the actor must recover. Only errors before the write, such as a serialization error,
+ * are rejections. A timeout is always a failure, because the event may have been stored.
  */
 final class WriteBatch {
   private final WriteMessages request;
@@ -38,19 +43,20 @@ final class WriteBatch {
             .toList();
   }
 
-  /** Null if it has only deferred calls. */
+  /** Returns null if the request has no events, but only {@code defer} calls. */
   String persistenceId() {
     return writes.isEmpty() ? null : writes.get(0).persistenceId();
   }
 
   CompletionStage<Void> store(
-      EventStore store, EntityIncarnation writer, PersistentEventConverter format) {
+      EventStore store, EntityIncarnation writer, PersistentEventConverter converter) {
     if (writes.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
     long from = writes.get(0).lowestSequenceNr();
     long to = writes.get(writes.size() - 1).highestSequenceNr();
-    return PayloadSerialization.all(writes.stream().map(it -> entryOf(it, store, format)).toList())
+    return PayloadSerialization.all(
+            writes.stream().map(it -> entryOf(it, store, converter)).toList())
         .thenCompose(
             entries ->
                 writer.write(store, from, to, entries.stream().filter(Objects::nonNull).toList()));
@@ -58,10 +64,10 @@ final class WriteBatch {
 
   /** Completes with null for a rejected write. */
   private CompletionStage<Entry> entryOf(
-      AtomicWrite write, EventStore store, PersistentEventConverter format) {
+      AtomicWrite write, EventStore store, PersistentEventConverter converter) {
     return CompletableFuture.completedFuture(CollectionConverters.asJava(write.payload()))
         .thenCompose(
-            events -> PayloadSerialization.all(events.stream().map(format::stored).toList()))
+            events -> PayloadSerialization.all(events.stream().map(converter::stored).toList()))
         .thenApply(events -> store.entryOf(write.persistenceId(), events))
         .exceptionally(
             failure -> {

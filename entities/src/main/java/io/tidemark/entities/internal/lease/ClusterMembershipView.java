@@ -7,7 +7,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The Akka cluster, as one node knows it.
+ * A snapshot of Akka Cluster's members and their reachability, as one node sees them. It is the
+ * input for failover decisions, and contains no Akka types so that those decisions can be tested
+ * without a cluster. Members are identified by the UID of their actor system.
  *
  * @param up whether this node is a member that has finished joining
  * @param unreachable what the failure detectors of all members report, also this node's

@@ -1,8 +1,12 @@
 package io.tidemark.entities.internal.lease;
 
 /**
- * Says who downs failed members. A <em>plain member</em> is a member of the Akka cluster without
- * fast failover. It holds no lease, so the controller quorum cannot stop its entities.
+ * Says whether Tidemark's controller quorum or the application's downing provider, usually the
+ * split-brain resolver, downs failed members of the Akka cluster.
+ *
+ * <p>The quorum can safely decide only if every member pauses its entities when its lease, a
+ * time-limited permission from the quorum, expires. A <em>plain member</em> does not do so, because
+ * it runs without fast failover, for example during a rolling deployment.
  */
 public enum DowningRule {
   /** All members have fast failover. The controller quorum decides, and entities need the lease. */

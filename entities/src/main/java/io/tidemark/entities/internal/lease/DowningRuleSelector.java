@@ -6,16 +6,17 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Chooses a node's {@link DowningRule} while a rolling deployment adds or removes fast failover.
- * This is a pure core; times are monotonic nanoseconds.
+ * Decides whether a node leaves the downing of failed members to the controller quorum ({@code
+ * QUORUM}) or to the application's split-brain resolver ({@code PROVIDER}), while a rolling
+ * deployment adds or removes fast failover. Times are monotonic nanoseconds.
  *
- * <p>The controller quorum and the split-brain resolver can choose different sides of a network
- * partition. If each side followed the rule that favours it, both would run all entities. Members
- * cannot switch at the same instant, so they pass through a rule that is compatible with both.
+ * <p>The quorum and the resolver can choose different sides of a network partition. If each side
+ * followed the rule that favours it, both would run all entities. Members cannot switch at the same
+ * instant, so they pass through {@link DowningRule#TRANSITION}, which is compatible with both.
  *
  * <p>Invariant: no member follows {@code QUORUM} while another follows {@code PROVIDER}. This comes
- * from Akka's gossip convergence: a plain member is up only after all members have seen it join,
- * and is removed only after all have seen it exit or be downed.
+ * from Akka's gossip convergence: a member without fast failover is up only after all members have
+ * seen it join, and is removed only after all have seen it exit or be downed.
  */
 final class DowningRuleSelector {
   private final long stableAfterNanos;

@@ -8,11 +8,17 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Tells which incarnations of brokers have lost their {@code SessionLease} forever, so that others
- * may take over their work. A pure core.
+ * Determines from the cluster's metadata when another node has certainly stopped running entities,
+ * so that it is safe to take them over.
  *
- * <p>The metadata may be outdated, because an ended session never becomes valid again: its lease is
- * revoked, or a later process has registered. A fence alone ends nothing.
+ * <p>A node runs entities only under a time-limited lease from the controller quorum. The lease of
+ * an incarnation (one run of a node's process) can never be renewed once it is revoked or a newer
+ * process has registered with the same node ID. This class then waits for the last renewal to
+ * expire, unless the process is known to have exited. Being fenced, that is, marked as unavailable
+ * by the controller, is not enough, because a fenced node can return.
+ *
+ * <p>An ended session never becomes valid again, so outdated metadata can delay a takeover but
+ * cannot make it unsafe.
  */
 public class EndedSessions {
   /** Maximum number of remembered incarnations; older ones are no longer needed. */

@@ -21,16 +21,20 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * Decides which members of the Akka cluster may run entities, by what the controller quorum has
- * committed. A pure core.
+ * Decides, on each node, whether the local sharded entities and singletons may run, and which
+ * failed members to remove from the Akka cluster. It performs no I/O, and returns {@link
+ * FailoverEffect}s for an actor to carry out.
  *
- * <p>Invariant: a member is removed only when its session lease is over forever, or when it never
- * had one. So its entities, which work under that lease, have stopped before others start them.
- * Without a quorum, {@link KeepMajorityFallback} decides instead. While some members lack fast
- * failover, this core removes nobody to take over: see {@link DowningRuleSelector}.
+ * <p>Akka's split-brain resolver must wait for a long time before it can assume that an unreachable
+ * member has stopped. Here, entities run only while their node holds a short lease from the
+ * controller quorum. A node that cannot renew its lease pauses its entities. Another member then
+ * asks the quorum to revoke the lease permanently, and downs the node. A node that learns of its
+ * own revocation shuts down.
  *
- * <p>A fenced node only waits. It ends when another member has had its lease revoked, in order to
- * take over its entities.
+ * <p>Invariant: a member is removed only when its lease has ended permanently, or when it never had
+ * one, so its entities have stopped before they start elsewhere. There are two exceptions: {@link
+ * KeepMajorityFallback} decides while there is no quorum, and the application's downing provider
+ * decides while some members lack fast failover (see {@link DowningRuleSelector}).
  */
 public class FailoverCore {
   private static final long REVOKE_AGAIN_NANOS = 200_000_000;
@@ -38,7 +42,7 @@ public class FailoverCore {
   /**
    * @param uid of this actor system
    * @param address its {@code host:port}
-   * @param sessionNanos the session time-out, the same on all nodes
+   * @param sessionNanos the session timeout, the same on all nodes
    * @param stableAfterNanos the split-brain resolver's {@code stable-after}
    */
   public record Setup(
@@ -51,10 +55,13 @@ public class FailoverCore {
   private final LeaseStatusReporter reports;
   private final DowningRuleSelector selector;
 
-  /** A member that is not silent to the quorum may be unreachable for so many nanoseconds. */
-  private final long patience;
+  /**
+   * How long Akka may report a member as unreachable before this node acts without the quorum
+   * having detected a failure.
+   */
+  private final long unreachableTimeoutNanos;
 
-  /** Of each actor system, the incarnation that its broker had last. */
+  /** The last registered broker incarnation of each actor system, by UID. */
   private final Map<Long, UUID> incarnations = new HashMap<>();
 
   private final Set<Long> downed = new HashSet<>();
@@ -86,13 +93,14 @@ public class FailoverCore {
     this.lease = lease;
     this.sessions = sessions;
     this.fallback = fallback;
-    this.patience = 2 * fallback.stableNanos();
+    this.unreachableTimeoutNanos = 2 * fallback.stableNanos();
     this.selector = new DowningRuleSelector(node.stableAfterNanos());
     this.reports = new LeaseStatusReporter(node.brokerId(), now);
   }
 
   /**
-   * Committed metadata. A node that reads its log again meets older ones, which are ignored.
+   * Applies committed metadata. Older versions, which a node sees when it rereads its log, are
+   * ignored.
    *
    * @param offset up to which the brokers are known
    */
@@ -109,11 +117,11 @@ public class FailoverCore {
     byUid.forEach((process, broker) -> incarnations.put(process, broker.incarnation()));
     RegisteredBroker self = brokers.get(node.uid());
     if (registered != null && (self == null || !self.incarnation().equals(registered))) {
-      return end("it was unregistered, or another process has registered with its id");
+      return shutDown("it was unregistered, or another process has registered with its id");
     }
     registered = self == null ? null : self.incarnation();
     return self != null && self.revoked()
-        ? end("its lease was revoked, because it was silent or another node cannot reach it")
+        ? shutDown("its lease was revoked, because it was silent or another node cannot reach it")
         : List.of();
   }
 
@@ -128,12 +136,12 @@ public class FailoverCore {
     lease.answered(requestId, response, now);
   }
 
-  /** Another member does not listen to this node any more, and will not again. */
+  /** Shuts this node down, because another member has quarantined it permanently. */
   public List<FailoverEffect> quarantined() {
-    return end("another node has removed this one from the Akka cluster");
+    return shutDown("another node has removed this one from the Akka cluster");
   }
 
-  private List<FailoverEffect> end(String reason) {
+  private List<FailoverEffect> shutDown(String reason) {
     if (lease.isOver()) {
       return List.of();
     }
@@ -176,73 +184,73 @@ public class FailoverCore {
     };
   }
 
-  /** Due about every 50 ms, and after each change of the metadata. */
+  /** Makes the decisions that are due. Call it about every 50 ms and after each metadata change. */
   public List<FailoverEffect> timePassed(ClusterMembershipView cluster, long now) {
-    List<FailoverEffect> out = new ArrayList<>();
+    List<FailoverEffect> effects = new ArrayList<>();
     if (lease.isOver()) {
-      return out;
+      return effects;
     }
     if (registered != null) {
-      lease.due(now).ifPresent(id -> out.add(new Confirm(id, registered)));
+      lease.due(now).ifPresent(id -> effects.add(new Confirm(id, registered)));
     }
     boolean leased = lease.isValid(now);
     cluster.uids(this::hasSuccessor).forEach(fallback::replaced);
     fallback.timePassed(cluster, it -> isLost(it, leased, now), leased, now);
     selector.timePassed(cluster, now);
     seenAt = now;
-    reports.rule(rule(), cluster, out);
+    reports.rule(rule(), cluster, effects);
     if (rule() != DowningRule.PROVIDER) {
       if (fallback.mustRestart()) {
-        return end("it was cut off from most members for too long");
+        return shutDown("it was cut off from most members for too long");
       }
       if (now >= leaseEndsAt() && selector.isDecisionNear(cluster)) {
         return concede(cluster);
       }
-      reports.lease(leased, now, out);
+      reports.lease(leased, now, effects);
     }
     observe(cluster, leased, now);
     if (rule() == DowningRule.QUORUM) {
-      reports.fallback(fallback, now, out);
-      takeOver(cluster, now, out);
+      reports.fallback(fallback, now, effects);
+      takeOver(cluster, now, effects);
     }
-    revokeRemoved(leased, now, out);
+    revokeRemoved(leased, now, effects);
     Set<Long> present = cluster.uids(it -> true);
     downed.retainAll(present);
     reportedLinks.retainAll(present);
     incarnations.keySet().removeIf(it -> !present.contains(it) && !brokers.containsKey(it));
-    return out;
+    return effects;
   }
 
-  private void takeOver(ClusterMembershipView cluster, long now, List<FailoverEffect> out) {
+  private void takeOver(ClusterMembershipView cluster, long now, List<FailoverEffect> effects) {
     for (OtherMember member : cluster.others()) {
       if (fallback.removes(member)) {
-        down(member, "it is unreachable, and without a quorum most members decide", out);
+        down(member, "it is unreachable, and without a quorum most members decide", effects);
       } else if (!fallback.protects(member)) {
-        judge(member, cluster, now, out);
+        downOrRevoke(member, cluster, now, effects);
       }
     }
   }
 
   /** Shuts down this side of a network partition, whose plain members cannot know that it lost. */
   protected List<FailoverEffect> concede(ClusterMembershipView cluster) {
-    List<FailoverEffect> out = new ArrayList<>();
+    List<FailoverEffect> effects = new ArrayList<>();
     cluster.others().stream()
         .filter(it -> it.reachable() && cluster.plain().containsKey(it.uid()))
-        .forEach(it -> out.add(new Down(it)));
-    out.addAll(
-        end(
+        .forEach(it -> effects.add(new Down(it)));
+    effects.addAll(
+        shutDown(
             "it lost its lease in a network partition while fast failover was being added or removed"));
-    return out;
+    return effects;
   }
 
   /**
    * A member that the downing provider has removed may still follow the quorum's rule. It would
    * renew its lease when the network partition heals, and run entities that have moved.
    */
-  protected void revokeRemoved(boolean leased, long now, List<FailoverEffect> out) {
+  protected void revokeRemoved(boolean leased, long now, List<FailoverEffect> effects) {
     for (long uid : selector.removedByProvider(this::canRenewLease)) {
       if (leased) {
-        revoke(brokers.get(uid), brokers.get(node.uid()), now, out);
+        revoke(brokers.get(uid), brokers.get(node.uid()), now, effects);
       }
     }
   }
@@ -252,7 +260,10 @@ public class FailoverCore {
     return broker != null && !broker.revoked();
   }
 
-  /** Time counts against others only under a lease: otherwise this node may be the sick one. */
+  /**
+   * Times the other members' failures, but only while this node has a lease. Without one, the fault
+   * may be this node's own.
+   */
   protected void observe(ClusterMembershipView cluster, boolean leased, long now) {
     fenced.holdsFor(cluster.uids(it -> leased && is(it, RegisteredBroker::fenced)), now);
     unreachable.holdsFor(cluster.uids(it -> leased && !it.reachable()), now);
@@ -266,7 +277,10 @@ public class FailoverCore {
     return broker != null && condition.test(broker);
   }
 
-  /** Two processes cannot have one address, so this member's has ended. */
+  /**
+   * Returns whether a new process uses the member's address, which proves that the member has
+   * exited.
+   */
   private boolean hasSuccessor(OtherMember member) {
     return !brokers.containsKey(member.uid())
         && incarnations.containsKey(member.uid())
@@ -287,22 +301,22 @@ public class FailoverCore {
     return broker.isSilent() || broker.fenced() && sessions.sawEndOf(broker.incarnation());
   }
 
-  private void judge(
-      OtherMember member, ClusterMembershipView cluster, long now, List<FailoverEffect> out) {
+  private void downOrRevoke(
+      OtherMember member, ClusterMembershipView cluster, long now, List<FailoverEffect> effects) {
     RegisteredBroker broker = brokers.get(member.uid());
     if (isOver(member, now)) {
-      down(member, "its lease has ended", out);
+      down(member, "its lease has ended", effects);
     } else if (broker == null) {
-      if (unreachable.hasLasted(member, patience)) {
-        down(member, "it is unreachable, and the controller quorum does not know it", out);
+      if (unreachable.hasLasted(member, unreachableTimeoutNanos)) {
+        down(member, "it is unreachable, and the controller quorum does not know it", effects);
       }
     } else if (!broker.revoked() && lease.isValid(now)) {
-      revokeIfFailed(member, cluster, now, out);
+      revokeIfFailed(member, cluster, now, effects);
     }
   }
 
   private void revokeIfFailed(
-      OtherMember member, ClusterMembershipView cluster, long now, List<FailoverEffect> out) {
+      OtherMember member, ClusterMembershipView cluster, long now, List<FailoverEffect> effects) {
     RegisteredBroker broker = brokers.get(member.uid());
     RegisteredBroker self = brokers.get(node.uid());
     if (broker.fenced()) {
@@ -310,38 +324,42 @@ public class FailoverCore {
       // until it has read the metadata, however long that takes.
       if (hasFailed(broker)
           || broker.interrupted() && fenced.hasLasted(member, node.sessionNanos())
-          || unreachable.hasLasted(member, patience)) {
-        revoke(broker, self, now, out);
+          || unreachable.hasLasted(member, unreachableTimeoutNanos)) {
+        revoke(broker, self, now, effects);
       }
-    } else if (unreachableFromHere.hasLasted(member, patience)) {
+    } else if (unreachableFromHere.hasLasted(member, unreachableTimeoutNanos)) {
       RegisteredBroker loser = PartialPartitionResolver.loser(self, broker, cluster, brokers);
       if (reportedLinks.add(member.uid())) {
         String message =
             "Node %s has not reached node %s for %s s, although both reach the controller. Node %s must end. Check the network between them";
-        long seconds = patience / 1_000_000_000;
-        out.add(new Report(true, message.formatted(self.id(), broker.id(), seconds, loser.id())));
+        long seconds = unreachableTimeoutNanos / 1_000_000_000;
+        effects.add(
+            new Report(true, message.formatted(self.id(), broker.id(), seconds, loser.id())));
       }
-      revoke(loser, loser.equals(self) ? broker : self, now, out);
+      revoke(loser, loser.equals(self) ? broker : self, now, effects);
     }
   }
 
-  /** All requests of one step are sent, and then none for a while. */
+  /**
+   * Requests a revocation. All requests of one tick are sent, followed by a pause that protects the
+   * controller from repetitions.
+   */
   private void revoke(
-      RegisteredBroker broker, RegisteredBroker heir, long now, List<FailoverEffect> out) {
+      RegisteredBroker broker, RegisteredBroker successor, long now, List<FailoverEffect> effects) {
     if (revokedAt < 0 || now == revokedAt || now - revokedAt >= REVOKE_AGAIN_NANOS) {
       revokedAt = now;
-      out.add(new Revoke(new RevokeLease(broker.id(), heir.id(), seenOffset)));
+      effects.add(new Revoke(new RevokeLease(broker.id(), successor.id(), seenOffset)));
     }
   }
 
-  private void down(OtherMember member, String reason, List<FailoverEffect> out) {
+  private void down(OtherMember member, String reason, List<FailoverEffect> effects) {
     if (downed.add(member.uid())) {
       if (!is(member, RegisteredBroker::shuttingDown)) {
         String message =
             "Node %s removes %s from the cluster: %s. Its entities move to other nodes";
-        out.add(new Report(true, message.formatted(node.brokerId(), member.address(), reason)));
+        effects.add(new Report(true, message.formatted(node.brokerId(), member.address(), reason)));
       }
-      out.add(new Down(member));
+      effects.add(new Down(member));
     }
   }
 

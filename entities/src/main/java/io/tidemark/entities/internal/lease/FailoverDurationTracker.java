@@ -10,14 +10,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures fail-overs, from a node's failure to its removal from the Akka cluster. The quorum's
- * decision and Akka's gossip arrive in any order. A pure core; times are monotonic nanoseconds.
+ * Measures how long a failed node's entities were unavailable, for the log, the metrics and the
+ * dashboard.
+ *
+ * <p>The downtime runs from the estimated moment of the failure until Akka removes the node from
+ * the cluster. The controller quorum's decision and Akka's removal can arrive in either order, so a
+ * failover is reported once both are known. A node that leaves gracefully is not reported. Times
+ * are monotonic nanoseconds.
  */
 public final class FailoverDurationTracker {
   private static final int MAX_OPEN = 1_000;
   private static final long NOT_YET = Long.MAX_VALUE;
 
-  /** A fail-over that is complete. */
+  /** A failover that is complete. */
   public record Measured(RegisteredBroker broker, int controllerId, long downtimeNanos) {
     /** Whether the process may still run: the controller or another node did not hear from it. */
     public boolean silent() {
@@ -93,7 +98,7 @@ public final class FailoverDurationTracker {
     failure.failedAt = Math.min(failure.failedAt, failedAt);
   }
 
-  /** A member leaves in order. The end of its process is no failure. */
+  /** Records that a member leaves gracefully, so that its exit does not count as a failure. */
   public void left(long uid) {
     failureOf(uid).left = true;
   }
@@ -103,16 +108,16 @@ public final class FailoverDurationTracker {
     failureOf(uid).removedAt = now;
   }
 
-  /** Returns each fail-over once. */
+  /** Returns each failover once. */
   public List<Measured> takeComplete() {
     List<Measured> complete = new ArrayList<>();
     for (var all = open.values().iterator(); all.hasNext(); ) {
-      Failure it = all.next();
-      if (it.fenced != null && it.removedAt != NOT_YET) {
+      Failure failure = all.next();
+      if (failure.fenced != null && failure.removedAt != NOT_YET) {
         all.remove();
-        long downtime = Math.max(0, it.removedAt - it.failedAt);
-        if (!it.left) {
-          complete.add(new Measured(it.fenced, it.controllerId, downtime));
+        long downtime = Math.max(0, failure.removedAt - failure.failedAt);
+        if (!failure.left) {
+          complete.add(new Measured(failure.fenced, failure.controllerId, downtime));
         }
       }
     }

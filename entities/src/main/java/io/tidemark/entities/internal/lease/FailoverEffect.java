@@ -3,21 +3,25 @@ package io.tidemark.entities.internal.lease;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RevokeLease;
 import java.util.UUID;
 
-/** What a {@code FailoverCore} wants done, in this order. */
+/**
+ * An action that {@code FailoverCore} has decided on, such as downing a failed cluster member so
+ * that its entities can move. The core performs no I/O itself. It returns a list of these effects,
+ * which {@code FailoverActor} carries out in order.
+ */
 public sealed interface FailoverEffect {
 
-  /** Asks the controller quorum whether that incarnation's session lasts. */
+  /** Renews this node's lease by asking the controller quorum to confirm its session. */
   record Confirm(long requestId, UUID incarnation) implements FailoverEffect {}
 
-  /** Sends this to the controller. The metadata shows the result, so the answer is not needed. */
+  /** Asks the controller to revoke a lease. The result arrives through the metadata. */
   record Revoke(RevokeLease request) implements FailoverEffect {}
 
   /** Removes a member of the Akka cluster, which cannot run entities any more. */
   record Down(OtherMember member) implements FailoverEffect {}
 
-  /** Ends this node's actor system: others may run its entities. */
+  /** Terminates this node's actor system, because other nodes may be running its entities. */
   record ShutDownNode() implements FailoverEffect {}
 
-  /** For the log. */
+  /** Logs a message. */
   record Report(boolean warning, String message) implements FailoverEffect {}
 }

@@ -7,21 +7,29 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The rule for times without a controller quorum: the side with most members continues, as with
- * Akka's split-brain resolver. Like that one, it relies on each side noticing a cut in time. A pure
- * core; times are monotonic nanoseconds.
+ * Keeps sharded entities running when the controller quorum is unavailable but most members of the
+ * Akka cluster are healthy.
  *
- * <p>The larger side continues after one stable period, and removes the others after three. The
- * smaller side stops immediately. After two periods it is overruled: it continues only when most
- * members show that they have kept it. While all members are voters, the larger side has the
- * quorum, and nobody runs without a lease.
+ * <p>Entities normally need a lease from the quorum, so losing two of three voters would pause them
+ * even in a cluster of twenty nodes. In that case, this class applies the keep-majority strategy of
+ * Akka's split-brain resolver. Like the resolver, it relies on both sides noticing a network
+ * partition in time.
+ *
+ * <p>It counts in <em>stable periods</em>, each somewhat longer than Akka's failure detection. The
+ * larger side resumes without a lease after one period, and removes the unreachable members after
+ * three. The smaller side pauses immediately. After two periods it is <em>overruled</em>: its
+ * entities may be about to move, so it resumes only when most of the former members are reachable
+ * again and have not removed it.
+ *
+ * <p>If all members are voters, the larger side has the quorum, and nobody runs without a lease.
+ * Times are monotonic nanoseconds.
  */
 public class KeepMajorityFallback {
   /** After a longer pause of this process, what it knows about the others is too old. */
   private static final long PAUSE_NANOS = 2_000_000_000L;
 
-  /** The controller fences the nodes behind one cut within this time, by their last heartbeats. */
-  private static final long SAME_CUT_NANOS = 600_000_000;
+  /** Nodes that one network partition isolates are fenced within this time of each other. */
+  private static final long FENCING_SPREAD_NANOS = 600_000_000;
 
   private final long uid;
   private final String address;
@@ -30,7 +38,7 @@ public class KeepMajorityFallback {
   private final Set<Long> dead = new HashSet<>();
   private Set<Long> missing = Set.of();
   private boolean enabled;
-  private boolean runs;
+  private boolean runsWithoutLease;
   private boolean outnumbered;
   private boolean hasOlder;
   private long seenAt;
@@ -54,7 +62,10 @@ public class KeepMajorityFallback {
     CUT_OFF,
     /** Most former members answer. A member that had removed this node would quarantine it. */
     KEPT,
-    /** The cut is over, but too few former members can say whether they have kept this node. */
+    /**
+     * The network has healed, but too few former members remain to tell whether they removed this
+     * node.
+     */
     UNKNOWN
   }
 
@@ -74,7 +85,10 @@ public class KeepMajorityFallback {
     return stableNanos;
   }
 
-  /** Once this node is cut off, a refused connection may come from a firewall. */
+  /**
+   * Records that a member has exited, unless this node is isolated. A refused connection may then
+   * come from a firewall.
+   */
   void processEnded(long member) {
     if (!blocks()) {
       dead.add(member);
@@ -101,10 +115,10 @@ public class KeepMajorityFallback {
         !voting.contains(address) || !cluster.uids(it -> !voting.contains(it.address())).isEmpty();
     hasOlder = !cluster.uids(it -> it.older() && !missing.contains(it.uid())).isEmpty();
     // The other side may not know the members that are still joining.
-    int own = 1 + cluster.uids(it -> it.up() && !missing.contains(it.uid())).size();
+    int ownSideSize = 1 + cluster.uids(it -> it.up() && !missing.contains(it.uid())).size();
     long silent = missing.stream().filter(it -> !dead.contains(it)).count();
 
-    boolean isMajority = own > missing.size();
+    boolean isMajority = ownSideSize > missing.size();
     boolean mayRun =
         enabled
             && !leased
@@ -113,14 +127,14 @@ public class KeepMajorityFallback {
             && isMajority
             && now - seenAt <= PAUSE_NANOS;
     stableSince = mayRun && missing.equals(before) ? stableSince : now;
-    runs = mayRun && (runs || now - stableSince >= stableNanos);
+    runsWithoutLease = mayRun && (runsWithoutLease || now - stableSince >= stableNanos);
 
     outnumberedSince = outnumbered ? outnumberedSince : now;
-    outnumbered = (enabled || leased) && 2 * silent > own + missing.size();
+    outnumbered = (enabled || leased) && 2 * silent > ownSideSize + missing.size();
     if (overruledBy.isEmpty() && isOverruledAfter(now - outnumberedSince)) {
       overruledBy = cluster.uids(it -> true);
     }
-    lookOut(cluster, isMajority || leased && !outnumbered, now);
+    updateOutlook(cluster, isMajority || leased && !outnumbered, now);
 
     long unleased = leasedAt < 0 ? 0 : now - leasedAt;
     if (outnumbered || !leased || unleased >= stableNanos / 2) {
@@ -142,12 +156,12 @@ public class KeepMajorityFallback {
     return Math.min(stableNanos, 2 * unleasedNanos);
   }
 
-  private void lookOut(ClusterMembershipView cluster, boolean isCutOver, long now) {
+  private void updateOutlook(ClusterMembershipView cluster, boolean hasNetworkHealed, long now) {
     Set<Long> answering = cluster.uids(it -> it.up() && it.reachable());
     answering.retainAll(overruledBy);
     answering.removeAll(missing);
     Outlook seen = Outlook.CUT_OFF;
-    if (!overruledBy.isEmpty() && isCutOver) {
+    if (!overruledBy.isEmpty() && hasNetworkHealed) {
       seen = areMost(answering.size(), overruledBy.size()) ? Outlook.KEPT : Outlook.UNKNOWN;
     }
     outlookSince = seen == outlook && now - seenAt <= PAUSE_NANOS ? outlookSince : now;
@@ -158,19 +172,24 @@ public class KeepMajorityFallback {
     }
   }
 
-  /** This is before the larger side can remove anybody. */
+  /**
+   * The smaller side must be overruled before the larger side can remove it, after three periods.
+   */
   protected boolean isOverruledAfter(long outnumberedNanos) {
     return outnumberedNanos >= 2 * stableNanos;
   }
 
-  /** Both numbers are without this node. */
+  /**
+   * Returns whether this node and {@code some} others are a majority. Neither count includes this
+   * node.
+   */
   protected boolean areMost(int some, int all) {
     return 2 * (1 + some) > 1 + all;
   }
 
   /** Until when entities may run without a lease; negative when they may not. */
   long runsUntil() {
-    return runs ? seenAt + PAUSE_NANOS : -1;
+    return runsWithoutLease ? seenAt + PAUSE_NANOS : -1;
   }
 
   /** Returns whether entities must wait even with a lease, because the other side may take them. */
@@ -187,7 +206,7 @@ public class KeepMajorityFallback {
   }
 
   boolean removes(OtherMember member) {
-    return runs
+    return runsWithoutLease
         && !blocks()
         && missing.contains(member.uid())
         && seenAt - stableSince >= 3 * stableNanos;
@@ -203,8 +222,10 @@ public class KeepMajorityFallback {
     return blocks() || !dead.contains(member.uid()) && (seenAt < cautiousUntil || isUnsure);
   }
 
-  /** Whether this node may yet turn out to be on the smaller side of a cut. */
+  /**
+   * Returns whether this node may yet turn out to be on the smaller side of a network partition.
+   */
   protected boolean mayLoseMore(long sinceLastLossNanos) {
-    return sinceLastLossNanos < SAME_CUT_NANOS;
+    return sinceLastLossNanos < FENCING_SPREAD_NANOS;
   }
 }

@@ -3,7 +3,12 @@ package io.tidemark.entities.internal.lease;
 import io.tidemark.entities.internal.lease.FailoverEffect.Report;
 import java.util.List;
 
-/** Reports once when a node's entities begin to wait, and when they continue. */
+/**
+ * Produces the log messages that tell an operator why a node's sharded entities are paused, for
+ * example because the controller quorum is unreachable, and when they resume. It also reports when
+ * fast failover becomes active or inactive. The state is checked many times per second, so only
+ * changes are reported, and brief pauses are ignored.
+ */
 final class LeaseStatusReporter {
   /** Shorter waits are not logged: for a quorum at the start, and later for a lease. */
   private static final long START_NANOS = 10_000_000_000L;

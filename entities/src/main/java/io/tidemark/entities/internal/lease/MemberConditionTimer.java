@@ -4,7 +4,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** For how long a condition has held for each member, without a break. */
+/**
+ * Measures how long a condition, such as being unreachable, has held without interruption for each
+ * cluster member. Failover uses it to avoid removing a member because of a brief disturbance.
+ */
 final class MemberConditionTimer {
   private final Map<Long, Long> since = new HashMap<>();
   private long now;

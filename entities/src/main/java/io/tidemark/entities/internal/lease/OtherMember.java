@@ -1,10 +1,12 @@
 package io.tidemark.entities.internal.lease;
 
 /**
- * Another member of the Akka cluster.
+ * Describes a member of the Akka cluster other than this node, with the facts that failover
+ * decisions need.
  *
- * @param address {@code host:port}
- * @param uid of its actor system, the lower half of its broker's incarnation
+ * @param address the member's {@code host:port}
+ * @param uid the UID of its actor system, which is also the lower half of the UUID with which its
+ *     process registers at the controller
  * @param reachable whether it is not down, and no member reports it as unreachable
  * @param up whether it has finished joining
  * @param older whether it joined before this node

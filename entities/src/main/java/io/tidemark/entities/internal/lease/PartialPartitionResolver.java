@@ -7,16 +7,20 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Chooses which of two nodes ends when the quorum reaches both, but they do not reach each other.
- * Until one ends, their messages to each other are lost, and no member can join or leave. Akka's
- * split-brain resolver ends both.
+ * Chooses which of two nodes must shut down in a partial network partition, where both reach the
+ * controller quorum but cannot reach each other.
+ *
+ * <p>Both nodes look healthy to the quorum, yet messages between their entities are lost, and no
+ * member can join or leave the Akka cluster. Akka's split-brain resolver would down both nodes,
+ * although removing one is enough.
  */
 final class PartialPartitionResolver {
   private PartialPartitionResolver() {}
 
   /**
-   * The node with more broken links loses, because one end then repairs them all. Otherwise the
-   * higher address loses. Both nodes choose the same; if not, the controller accepts only one.
+   * Returns the node with more broken links, because removing it resolves all of them. In a tie,
+   * the higher address loses. If the two nodes choose differently, the controller accepts only one
+   * choice.
    *
    * @param brokers by uid
    */
@@ -25,18 +29,19 @@ final class PartialPartitionResolver {
       RegisteredBroker other,
       ClusterMembershipView cluster,
       Map<Long, RegisteredBroker> brokers) {
-    int order = Integer.compare(count(one, cluster, brokers), count(other, cluster, brokers));
+    int order =
+        Integer.compare(brokenLinks(one, cluster, brokers), brokenLinks(other, cluster, brokers));
     return (order != 0 ? order : one.address().compareTo(other.address())) > 0 ? one : other;
   }
 
   /** Links to nodes that are out of service say nothing about this one. */
-  private static int count(
+  private static int brokenLinks(
       RegisteredBroker broker, ClusterMembershipView cluster, Map<Long, RegisteredBroker> brokers) {
     long uid = broker.incarnation().getLeastSignificantBits();
     Set<Long> peers = new HashSet<>();
-    for (Observation it : cluster.unreachable()) {
-      if (it.observer() == uid || it.subject() == uid) {
-        peers.add(it.observer() == uid ? it.subject() : it.observer());
+    for (Observation observation : cluster.unreachable()) {
+      if (observation.observer() == uid || observation.subject() == uid) {
+        peers.add(observation.observer() == uid ? observation.subject() : observation.observer());
       }
     }
     peers.removeIf(it -> !brokers.containsKey(it) || !brokers.get(it).mayHoldLease());

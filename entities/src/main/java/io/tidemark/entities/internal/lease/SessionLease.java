@@ -7,13 +7,17 @@ import java.util.Deque;
 import java.util.OptionalLong;
 
 /**
- * A broker's session as a lease (Gray and Cheriton, 1989). Work that only one node may do runs here
- * only while the lease is valid. The lease ends by this node's own clock, so no other node must be
- * reachable. A pure core.
+ * Tracks this node's lease (Gray and Cheriton, 1989), which is its time-limited permission to run
+ * sharded entities and singletons.
  *
- * <p>Invariant: as long as the lease is valid or can become valid again, {@link EndedSessions}
- * reports this incarnation as ended on no node. This requires that the clock speeds of any two
- * nodes differ by less than 5%.
+ * <p>An isolated node cannot be told that its entities are moving elsewhere, so it must pause them
+ * by itself. The node regularly asks the controller quorum to confirm its session, that is, that it
+ * still counts as alive. Each confirmation extends the lease to 90% of the session timeout,
+ * measured on the node's own clock from when it sent the request.
+ *
+ * <p>Invariant: as long as the lease is valid or can be renewed, {@link EndedSessions} allows no
+ * other node to take over. This requires that the clock speeds of any two nodes differ by less than
+ * 5%.
  */
 public class SessionLease {
   /** Interval for renewals, short enough for a second attempt. */
@@ -25,11 +29,11 @@ public class SessionLease {
   private static final int MARGIN = 10;
 
   /** The requests of the longest session, 5 minutes. Answers to older ones would be useless. */
-  private static final int MAX_ASKED = 750;
+  private static final int MAX_PENDING_RENEWALS = 750;
 
   private record RenewalRequest(long id, long at) {}
 
-  private final Deque<RenewalRequest> asked = new ArrayDeque<>();
+  private final Deque<RenewalRequest> pendingRenewals = new ArrayDeque<>();
   private long lastId;
   private long dueAt;
   private long endsAt = Long.MIN_VALUE;
@@ -44,21 +48,21 @@ public class SessionLease {
     if (over || now < dueAt) {
       return OptionalLong.empty();
     }
-    if (asked.size() == MAX_ASKED) {
-      asked.removeFirst();
+    if (pendingRenewals.size() == MAX_PENDING_RENEWALS) {
+      pendingRenewals.removeFirst();
     }
     dueAt = now + RENEW_NANOS;
-    asked.add(new RenewalRequest(++lastId, now));
+    pendingRenewals.add(new RenewalRequest(++lastId, now));
     return OptionalLong.of(lastId);
   }
 
   /** Handles the controller's answer to that request. */
   public void answered(long id, ControllerResponse response, long now) {
-    for (RenewalRequest question : asked) {
-      if (question.id() == id) {
-        asked.remove(question);
+    for (RenewalRequest renewal : pendingRenewals) {
+      if (renewal.id() == id) {
+        pendingRenewals.remove(renewal);
         if (response instanceof SessionConfirmed confirmed) {
-          renew(question.at(), confirmed.timeoutMs() * 1_000_000, now);
+          renew(renewal.at(), confirmed.timeoutMs() * 1_000_000, now);
         } else {
           dueAt = Math.min(dueAt, now + RETRY_NANOS);
         }

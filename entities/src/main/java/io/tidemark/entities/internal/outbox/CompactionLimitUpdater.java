@@ -12,12 +12,21 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
-/** Keeps each replica's cleaner below the offsets that an outbox has committed. */
+/**
+ * Keeps log compaction from removing events that a transactional outbox has not published yet.
+ *
+ * <p>Each partition of the events' topic stores a <em>compaction limit</em> for the outbox, which
+ * is an offset that compaction must not pass. This class sets the limits and advances them, at most
+ * once per second, as the outbox commits its progress.
+ */
 public record CompactionLimitUpdater(OutboxLog log) {
   private static final int MAX_HELD_OTHER_RECORDS = 1_000;
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-  /** It sends all commands before it returns, so this node's later ones follow them. */
+  /**
+   * Sets the limit in all partitions. All commands are sent before this method returns, so later
+   * commands from this node cannot overtake them.
+   */
   public CompletionStage<Done> holdAll(long offset) {
     return CompletableFuture.allOf(
             IntStream.range(0, log.partitions())
@@ -26,7 +35,9 @@ public record CompactionLimitUpdater(OutboxLog log) {
         .thenApply(held -> Done.getInstance());
   }
 
-  /** Moves the holds behind committed offsets. Run it only once. */
+  /**
+   * Returns a stream that advances the limits to the committed offsets. Materialize it only once.
+   */
   public Source<Long, NotUsed> follow(Source<PartitionOffset, NotUsed> commits) {
     Map<Integer, Long> committed = new ConcurrentHashMap<>();
     Map<Integer, Long> held = new ConcurrentHashMap<>();
@@ -38,12 +49,15 @@ public record CompactionLimitUpdater(OutboxLog log) {
         .map(it -> Map.entry(it, committed.remove(it)))
         .mapAsync(
             log.partitions(),
-            it ->
-                move(it.getKey(), held.getOrDefault(it.getKey(), 0L), it.getValue())
-                    .thenApply(now -> held.merge(it.getKey(), now, Math::max)));
+            commit ->
+                move(commit.getKey(), held.getOrDefault(commit.getKey(), 0L), commit.getValue())
+                    .thenApply(now -> held.merge(commit.getKey(), now, Math::max)));
   }
 
-  /** A hold is a record, too. So few others do not move it, or an idle topic would never rest. */
+  /**
+   * Advances the limit only past application records or many internal ones. Setting a limit appends
+   * a record itself, so advancing past every record would keep an idle topic growing forever.
+   */
   private CompletionStage<Long> move(int partition, long held, long committed) {
     return log.lastEntry(partition)
         .thenCompose(

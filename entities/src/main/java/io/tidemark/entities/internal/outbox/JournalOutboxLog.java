@@ -21,7 +21,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The events of entities, for an outbox. */
+/**
+ * Lets a transactional outbox read the events of Akka Persistence entities from the replicated
+ * journal, in order to publish them to other topics. It determines where to resume in each
+ * partition, and tells the journal which events compaction must keep because they are unpublished.
+ */
 public record JournalOutboxLog(JournalStores stores, String name) implements OutboxLog {
   @Override
   public ActorSystem<?> system() {
@@ -40,15 +44,17 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
 
   @Override
   public CompletionStage<TidemarkClient> client() {
-    return stores.call(it -> CompletableFuture.completedFuture(it.client()));
+    return stores.call(started -> CompletableFuture.completedFuture(started.client()));
   }
 
   @Override
   public CompletionStage<Long> hold(int partition, long offset) {
     return stores
         .call(
-            it ->
-                it.streams().run(partition, new JournalCommand.SetCompactionLimit(group(), offset)))
+            started ->
+                started
+                    .streams()
+                    .run(partition, new JournalCommand.SetCompactionLimit(group(), offset)))
         .thenApplyAsync(result -> result.head().number(), system().executionContext());
   }
 
@@ -66,26 +72,29 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
                 partitions(),
                 partition ->
                     stores.call(
-                        it -> new ReaderEntityTypeCheck(it.streams(), reader, partition).forget()))
+                        started ->
+                            new ReaderEntityTypeCheck(started.streams(), reader, partition)
+                                .forget()))
             .run(system()));
   }
 
   public Source<Read, NotUsed> read(
       OwnedPartition owned,
-      EventHandlerRunner<?, List<ProducerRecord<ByteBuffer, ByteBuffer>>> handling) {
+      EventHandlerRunner<?, List<ProducerRecord<ByteBuffer, ByteBuffer>>> runner) {
     return Source.completionStage(startOf(owned))
-        .flatMapConcat(start -> handling.partition(owned.partition().partition(), start))
+        .flatMapConcat(start -> runner.partition(owned.partition().partition(), start))
         .map(
-            it ->
+            handled ->
                 new Read(
-                    it.after().offset(),
-                    it.after().epoch(),
-                    it.results().stream().flatMap(List::stream).toList()));
+                    handled.after().offset(),
+                    handled.after().epoch(),
+                    handled.results().stream().flatMap(List::stream).toList()));
   }
 
   /**
-   * If the journal has lost published events, the outbox continues where the histories part. If the
-   * group has lost offsets, the messages below the hold are out already.
+   * Returns where to resume. If the journal has lost published events, for example in a restore,
+   * this is where the old and new logs diverge. If the consumer group has lost its offsets, it is
+   * the compaction limit, below which everything has been published.
    */
   private CompletionStage<LogPosition> startOf(OwnedPartition owned) {
     int partition = owned.partition().partition();

@@ -36,8 +36,12 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
- * The events of a type of machine, for an outbox (E14). A failing event holds up only its
- * partition, until it succeeds or an operator skips it.
+ * Lets a transactional outbox read the events of one state machine type, in order to publish them
+ * to other topics exactly once (E14).
+ *
+ * <p>It reads the type's topic, skips records that are not events, and calls the application's
+ * function to turn each event into messages. If that fails, only the event's partition waits, until
+ * a retry succeeds or an operator skips the event.
  */
 public final class MachineOutboxLog implements OutboxLog {
   /** The name becomes a part of transactional IDs, which have at most 249 characters. */
@@ -45,7 +49,7 @@ public final class MachineOutboxLog implements OutboxLog {
 
   private final StartedMachineType type;
   private final OutboxClient outbox;
-  private final SerialHandlerInvoker calls;
+  private final SerialHandlerInvoker invoker;
   private final Map<Integer, Long> lastEntries = new ConcurrentHashMap<>();
 
   public MachineOutboxLog(StartedMachineType type, String name) {
@@ -56,7 +60,7 @@ public final class MachineOutboxLog implements OutboxLog {
     }
     this.type = type;
     this.outbox = new OutboxClient(type.calls(), ReaderRestarter.checkedName(name));
-    this.calls =
+    this.invoker =
         new SerialHandlerInvoker(
             ApplicationDispatcher.pool(type.system()), EventHandlerRunner.MAX_CALL);
   }
@@ -100,22 +104,22 @@ public final class MachineOutboxLog implements OutboxLog {
   }
 
   public SerialHandlerInvoker invoker() {
-    return calls;
+    return invoker;
   }
 
   public CompletionStage<Done> skip(String id, long number) {
     return outbox.skip(id, number);
   }
 
-  /** Never ends by itself. Run it only once. */
+  /** Returns the endless stream of one partition's messages. Materialize it only once. */
   public Source<Read, NotUsed> read(
       OwnedPartition owned,
       BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> messages) {
     int partition = owned.partition().partition();
-    // The former owner may have ended between its commit and its hold.
+    // The previous owner may have crashed after its commit, before advancing the compaction limit.
     lastEntries.put(partition, owned.startOffset());
     EventRetrier retrier =
-        new EventRetrier(system(), calls, "outbox/" + outbox.name(), topic(), partition);
+        new EventRetrier(system(), invoker, "outbox/" + outbox.name(), topic(), partition);
     CompletionStage<PartitionReader> reader = Node.of(system()).client().reader(topic(), partition);
     return Source.completionStage(
             reader.thenCombine(

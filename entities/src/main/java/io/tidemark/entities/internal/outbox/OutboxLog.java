@@ -8,14 +8,19 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** The topic whose events one outbox publishes: a journal, or a type of machine. */
+/**
+ * The topic from which a transactional outbox reads the events that it publishes. This is either
+ * the replicated journal of entities or the topic of a state machine type. The interface hides the
+ * difference, so that both share the code that commits transactions and protects unpublished events
+ * from compaction.
+ */
 public interface OutboxLog {
   /** The messages of the records below an offset, and the leader epoch of the last record. */
   record Read(long offset, int epoch, List<ProducerRecord<ByteBuffer, ByteBuffer>> messages) {}
 
   ActorSystem<?> system();
 
-  /** Of the outbox, and unique in the cluster. */
+  /** Returns the outbox's name, which is unique in the cluster. */
   String name();
 
   default String group() {
@@ -29,7 +34,10 @@ public interface OutboxLog {
   /** Completes when the node has started. */
   CompletionStage<TidemarkClient> client();
 
-  /** Returns the held offset, which never decreases. A negative offset removes the hold. */
+  /**
+   * Sets the offset that compaction must not pass, and returns the resulting limit, which never
+   * decreases. A negative offset removes the limit.
+   */
   CompletionStage<Long> hold(int partition, long offset);
 
   /** The offset of the last record that the application has caused. */

@@ -8,8 +8,12 @@ import io.tidemark.internal.record.RecordReader;
 import java.nio.ByteBuffer;
 
 /**
- * Finds the messages that their topic would refuse. In a transaction, such a message would abort
- * those of all other partitions, too.
+ * Checks that the destination topic will accept a message before an outbox sends it, for example
+ * that the topic exists and the message is not too large.
+ *
+ * <p>An outbox publishes the events of several partitions in one transaction, so a single rejected
+ * message would abort all of them again and again. Checking first attributes the failure to one
+ * event, which blocks only its own partition and can be skipped by an operator.
  */
 public final class OutboxMessageValidator {
   private OutboxMessageValidator() {}

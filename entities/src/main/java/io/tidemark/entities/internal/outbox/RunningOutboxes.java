@@ -8,7 +8,11 @@ import akka.stream.SharedKillSwitch;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The outboxes of a node. Two with one name would fence each other's transactions. Thread-safe. */
+/**
+ * Prevents an application from starting two outboxes with the same name on one node. They would use
+ * the same transactional IDs, and keep aborting each other's transactions. This class is
+ * thread-safe.
+ */
 public final class RunningOutboxes implements Extension {
   private static final AbstractExtensionId<RunningOutboxes> ID =
       new AbstractExtensionId<>() {
@@ -32,7 +36,7 @@ public final class RunningOutboxes implements Extension {
     }
   }
 
-  /** Keeps a newer outbox with the name. */
+  /** Unregisters an outbox, unless a newer one has taken its name in the meantime. */
   public void remove(String name, SharedKillSwitch running) {
     byName.remove(name, running);
   }

@@ -28,11 +28,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * One run of a query by slices in which each entity's snapshot replaces its earlier events.
+ * Produces the elements of one running {@code eventsBySlicesStartingFromSnapshots} query, which
+ * emits each entity's latest snapshot in place of the events that the snapshot covers.
  *
- * <p>Invariant: a snapshot is emitted no later than at the entity's first record that reaches its
- * number. So a query that continues from an offset misses nothing. It may repeat a snapshot, but
- * not after a later event.
+ * <p>The query scans the journal in log order, and loads an entity's snapshot when it first meets
+ * the entity. The snapshot must be emitted at a position from which the query can safely resume.
+ *
+ * <p>Invariant: a snapshot is emitted no later than at the entity's first record whose sequence
+ * number reaches the snapshot's. A query that resumes from a stored offset therefore misses
+ * nothing. It may repeat a snapshot, but never after a later event.
  */
 public final class FromSnapshotsQuery<S, E> {
   private static final long PENDING = 0;
@@ -42,7 +46,10 @@ public final class FromSnapshotsQuery<S, E> {
   private final EventEnvelopeFactory envelopes;
   private final Function<S, E> transform;
 
-  /** For each entity that was seen: its snapshot's number, and whether that is pending or done. */
+  /**
+   * A compact map of the entities seen so far. An entry's number is the snapshot's sequence number,
+   * and its offset field holds {@link #PENDING} or {@link #DONE}.
+   */
   private final StreamIndex seen = new StreamIndex(UUID.randomUUID());
 
   public FromSnapshotsQuery(
@@ -53,8 +60,8 @@ public final class FromSnapshotsQuery<S, E> {
   }
 
   /**
-   * A record's elements. Replaced ones are null, so that all have the same index in each run. Call
-   * it again only when the result has completed.
+   * Returns a record's elements. Events covered by the snapshot are null, so that the indexes in
+   * stored offsets stay valid. Wait for the result before calling this method again.
    */
   public CompletionStage<List<Function<Offset, EventEnvelope<E>>>> of(ScanResult found) {
     ScannedRecord entry = found.entry();
@@ -65,22 +72,22 @@ public final class FromSnapshotsQuery<S, E> {
       return CompletableFuture.completedFuture(List.of());
     }
     StreamHead known = seen.get(key);
-    boolean isOpen =
+    boolean needsSnapshotLookup =
         known == StreamHead.NONE
             ? entry.offset() < found.end()
             : known.offset() == PENDING
                 && entry.id().equals(id)
                 && entry.link().number() >= known.number();
     CompletionStage<Optional<Snapshot>> due =
-        isOpen
-            ? stores.call(it -> decide(it, found, id, key))
+        needsSnapshotLookup
+            ? stores.call(it -> snapshotToEmit(it, found, id, key))
             : CompletableFuture.completedFuture(Optional.empty());
     return due.thenCombine(
         SharedJournalReader.of(stores).eventsOf(entry),
         (snapshot, events) -> elements(id, snapshot, events, seen.get(key).number()));
   }
 
-  private CompletionStage<Optional<Snapshot>> decide(
+  private CompletionStage<Optional<Snapshot>> snapshotToEmit(
       JournalStores.Started started, ScanResult found, StreamId id, ByteBuffer key) {
     StreamHead known = seen.get(key);
     return started
@@ -134,14 +141,15 @@ public final class FromSnapshotsQuery<S, E> {
         .streams()
         .read(found.partition(), new StreamWalk(previous, previous, number, 0, 0))
         .thenApply(
-            it -> {
-              if (it.error() != ErrorCode.NONE && it.error() != ErrorCode.OFFSET_OUT_OF_RANGE) {
+            result -> {
+              if (result.error() != ErrorCode.NONE
+                  && result.error() != ErrorCode.OFFSET_OUT_OF_RANGE) {
                 throw new JournalException(
-                    it.error(),
+                    result.error(),
                     "Entity %s: its record at offset %s cannot be read. Check the cluster with bin/tidemark status"
                         .formatted(found.entry().id().persistenceId(), previous));
               }
-              return it.page().records().isEmpty();
+              return result.page().records().isEmpty();
             });
   }
 

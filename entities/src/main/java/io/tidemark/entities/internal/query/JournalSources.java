@@ -30,12 +30,19 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 
-/** The histories of entities as sources. */
+/**
+ * Builds the Akka Streams sources that read one entity's events, for queries such as {@code
+ * eventsByPersistenceId}.
+ *
+ * <p>A source replays the stored events page by page and, for a live query, then follows the
+ * partition's new records. It fails if the entity is purged (completely erased) in the meantime,
+ * because erased data must not be emitted and the entity's sequence numbers restart at 1.
+ */
 public final class JournalSources {
   /** Smaller than for a recovery, because thousands of slow queries may each keep a page. */
   private static final int PAGE_BYTES = 16 << 10;
 
-  /** Most histories are read by then, and need no watch for a purge. */
+  /** When a replay starts watching for a purge. Most replays finish earlier and avoid that cost. */
   private static final Duration WATCH_AFTER = Duration.ofMillis(500);
 
   private final JournalStores stores;
@@ -90,17 +97,21 @@ public final class JournalSources {
   }
 
   /**
-   * The undeleted events of an entity between two inclusive sequence numbers.
+   * Returns an entity's undeleted events between two inclusive sequence numbers.
    *
-   * @param end of the log before this call, so each event is up to the head or after the end
-   * @param live whether it waits for events up to the upper limit
+   * @param end the log's end before this call, from which new records are followed so that none is
+   *     missed
+   * @param live whether to wait for events that have not been written yet
    */
   public Source<StoredEvent, NotUsed> events(
       StreamId id, LogPosition end, long from, long to, boolean live) {
-    return events(id, end, from, to, live, JournalSources::anyDeletion);
+    return events(id, end, from, to, live, JournalSources::ignoreDeletion);
   }
 
-  /** The same for a reader that has found no snapshot in this range, and must not miss one. */
+  /**
+   * Like {@code events}, but fails if events were deleted in favour of a snapshot that the reader
+   * has missed.
+   */
   public Source<StoredEvent, NotUsed> eventsAfterSnapshot(
       StreamId id, LogPosition end, long from, long to, boolean live) {
     var range = new SnapshotRange(from, to, 0, Long.MAX_VALUE);
@@ -112,20 +123,20 @@ public final class JournalSources {
         live,
         deletedTo ->
             stores
-                .call(it -> it.snapshots().load(id.persistenceId(), range))
+                .call(started -> started.snapshots().load(id.persistenceId(), range))
                 .thenAccept(
                     missed -> {
                       if (missed.isPresent()) {
-                        throw overtaken(id, deletedTo);
+                        throw deletedWhileReading(id, deletedTo);
                       }
                     }));
   }
 
-  private static CompletionStage<Void> anyDeletion(long deletedTo) {
+  private static CompletionStage<Void> ignoreDeletion(long deletedTo) {
     return CompletableFuture.completedFuture(null);
   }
 
-  private static JournalException overtaken(StreamId id, long deletedTo) {
+  private static JournalException deletedWhileReading(StreamId id, long deletedTo) {
     return new JournalException(
         ErrorCode.EVENTS_DELETED,
         "Entity %s: its events up to %s were deleted while they were read; read again"
@@ -140,8 +151,9 @@ public final class JournalSources {
       boolean live,
       LongFunction<CompletionStage<Void>> onDeleted) {
     return later(
-        it ->
-            it.events()
+        started ->
+            started
+                .events()
                 .head(id.persistenceId())
                 .thenApply(
                     head -> {
@@ -154,7 +166,8 @@ public final class JournalSources {
                               .mapConcat(entry -> List.of());
                       Source<StoredEvent, NotUsed> stored =
                           of(
-                                  it.events()
+                                  started
+                                      .events()
                                       .replay(id.persistenceId(), head, from, to)
                                       .withPageBytes(PAGE_BYTES),
                                   from,
@@ -193,15 +206,18 @@ public final class JournalSources {
         .filter(it -> from <= it.sequenceNr() && it.sequenceNr() <= to);
   }
 
-  /** Run it only once. */
+  /** Returns the events of a replay. Materialize the source only once. */
   public static Source<StoredEvent, NotUsed> of(EventReplay replay) {
-    return of(replay, 1, JournalSources::anyDeletion);
+    return of(replay, 1, JournalSources::ignoreDeletion);
   }
 
-  /** The same, but it fails if an event from this number on is deleted. */
+  /** Returns the events of a replay, and fails if any from this sequence number on were deleted. */
   public static Source<StoredEvent, NotUsed> withoutGap(
       StreamId id, EventReplay replay, long from) {
-    return of(replay, from, deletedTo -> CompletableFuture.failedFuture(overtaken(id, deletedTo)));
+    return of(
+        replay,
+        from,
+        deletedTo -> CompletableFuture.failedFuture(deletedWhileReading(id, deletedTo)));
   }
 
   /**
@@ -211,15 +227,16 @@ public final class JournalSources {
       EventReplay replay, long from, LongFunction<CompletionStage<Void>> onDeleted) {
     return Source.<EventReplay, List<StoredEvent>>unfoldAsync(
             replay,
-            it ->
-                it.hasNext()
-                    ? it.next()
+            pages ->
+                pages.hasNext()
+                    ? pages
+                        .next()
                         .thenCompose(
                             events ->
-                                it.deletedTo() < Math.max(1, from)
+                                pages.deletedTo() < Math.max(1, from)
                                     ? CompletableFuture.completedFuture(events)
-                                    : onDeleted.apply(it.deletedTo()).thenApply(done -> events))
-                        .thenApply(events -> Optional.of(Pair.create(it, events)))
+                                    : onDeleted.apply(pages.deletedTo()).thenApply(done -> events))
+                        .thenApply(events -> Optional.of(Pair.create(pages, events)))
                     : CompletableFuture.completedFuture(Optional.empty()))
         .mapConcat(events -> events);
   }

@@ -13,8 +13,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Finds the revisions for one run of a query. It loads the newest one of a state that changes
- * during the scan, and then passes the revisions up to that one.
+ * Chooses the revisions that one running query for durable state changes emits.
+ *
+ * <p>The query scans the log, where a record may already have been superseded by a newer revision
+ * of the same entity. This class then loads the latest revision instead. It remembers that revision
+ * and skips the entity's records up to it, so that the query does not emit an older state after a
+ * newer one.
  */
 public final class LatestRevisionLoader {
   /** The revision is at this offset or below. */
@@ -29,7 +33,7 @@ public final class LatestRevisionLoader {
     this.reader = SharedJournalReader.of(stores);
   }
 
-  /** Call it again only when the result has completed. */
+  /** Returns the state to emit for a record, if any. Wait for the result before the next call. */
   public CompletionStage<Optional<JournalRecord.State>> of(ScanResult found) {
     ScannedRecord entry = found.entry();
     long revision = entry.link().number();
@@ -49,8 +53,8 @@ public final class LatestRevisionLoader {
     return reader
         .contentOf(entry)
         .thenCompose(
-            it ->
-                it instanceof JournalRecord.State state
+            content ->
+                content instanceof JournalRecord.State state
                     ? CompletableFuture.completedFuture(Optional.of(state))
                     : load(found));
   }
@@ -58,15 +62,16 @@ public final class LatestRevisionLoader {
   private CompletionStage<Optional<JournalRecord.State>> load(ScanResult found) {
     StreamId id = found.entry().id();
     return stores
-        .call(it -> it.states().get(id.persistenceId()))
+        .call(started -> started.states().get(id.persistenceId()))
         .thenCompose(
             state ->
                 stores
-                    .call(it -> it.streams().head(found.partition(), id.key()))
+                    .call(started -> started.streams().head(found.partition(), id.key()))
                     .thenApply(
                         head -> {
                           state.ifPresent(
-                              it -> ahead.put(id, new Loaded(it.revision(), head.offset())));
+                              latest ->
+                                  ahead.put(id, new Loaded(latest.revision(), head.offset())));
                           return state;
                         }));
   }

@@ -25,30 +25,37 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** The IDs of the entities with events, or with a durable state. Each run scans the log. */
+/**
+ * Implements the queries that list persistence IDs, either of event-sourced entities or of durable
+ * state entities. Each query scans all partitions of the replicated journal, without fetching the
+ * payloads, and removes duplicate IDs.
+ */
 public record PersistenceIdSources(JournalStores stores, StreamId.Kind kind) {
   /**
-   * It remembers a hash of each ID, because the cleaner may have removed a stream's first record.
+   * Emits each ID once, by remembering its hash. Looking only for sequence number 1 would miss
+   * entities whose first record has been removed by compaction.
    */
-  public Source<String, NotUsed> all(QueryMode reach) {
-    return entries(reach)
+  public Source<String, NotUsed> all(QueryMode mode) {
+    return entries(mode)
         .statefulMapConcat(
             () -> {
               StreamIndex seen = new StreamIndex(UUID.randomUUID());
-              return it -> {
-                ByteBuffer key = UTF_8.encode(it.id().persistenceId());
-                if (it.isPurge()) {
+              return record -> {
+                ByteBuffer key = UTF_8.encode(record.id().persistenceId());
+                if (record.isPurge()) {
                   seen.remove(key);
-                } else if (it.link().number() > 0 && seen.get(key).offset() < 0) {
+                } else if (record.link().number() > 0 && seen.get(key).offset() < 0) {
                   seen.put(key, new StreamHead(0, 0));
-                  return List.of(it.id().persistenceId());
+                  return List.of(record.id().persistenceId());
                 }
                 return List.<String>of();
               };
             });
   }
 
-  /** The first ones after an ID, in the order of {@link String#compareTo}. */
+  /**
+   * Emits up to {@code limit} IDs after the given one, in the order of {@link String#compareTo}.
+   */
   public Source<String, NotUsed> page(
       Optional<String> after, long limit, Predicate<StreamId> isListed) {
     return Source.lazySingle(TreeSet<String>::new)
@@ -69,7 +76,7 @@ public record PersistenceIdSources(JournalStores stores, StreamId.Kind kind) {
         .mapConcat(first -> first);
   }
 
-  private Source<ScannedRecord, NotUsed> entries(QueryMode reach) {
+  private Source<ScannedRecord, NotUsed> entries(QueryMode mode) {
     Map<Integer, QueryStartPosition> from = new HashMap<>();
     IntStream.range(0, stores.journal().partitions())
         .forEach(it -> from.put(it, QueryStartPosition.FIRST));
@@ -77,7 +84,7 @@ public record PersistenceIdSources(JournalStores stores, StreamId.Kind kind) {
         .elements(
             ScanFilter.of(IndexKey.all(kind)).withoutValues(),
             from,
-            reach,
+            mode,
             () -> found -> CompletableFuture.completedFuture(List.of(found.entry())));
   }
 }

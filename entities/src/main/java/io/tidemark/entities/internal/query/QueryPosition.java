@@ -124,9 +124,9 @@ public final class QueryPosition {
   public byte[] toBytes() {
     ByteBuffer fixed = ByteBuffer.allocate(Integer.BYTES * (1 + starts.length)).putInt(journal());
     FieldWriter out = new FieldWriter().number(firstPartition).number(starts.length);
-    for (QueryStartPosition it : starts) {
-      out.number(it.position().offset()).number(it.emitted());
-      fixed.putInt(it.position().epoch());
+    for (QueryStartPosition start : starts) {
+      out.number(start.position().offset()).number(start.emitted());
+      fixed.putInt(start.position().epoch());
     }
     out.rest(fixed.flip());
     boolean hasAllSlices = slices.min() == 0 && slices.max() == StreamId.SLICES - 1;

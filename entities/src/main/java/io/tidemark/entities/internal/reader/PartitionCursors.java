@@ -13,14 +13,22 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Fills the cursors of one partition: by scans of their own, until they reach its {@link
- * PartitionTailReader}.
+ * Fetches records from one journal partition for all persistence queries that run on this node.
+ * Each query's position and buffer are a {@link QueryCursor}.
+ *
+ * <p>This class first verifies that a cursor's position still exists in the log, which may not be
+ * so after a restore from a backup. A cursor that is behind then gets its own read requests, of
+ * which only two run at a time. Once a live query has caught up, the shared {@link
+ * PartitionTailReader} supplies its records instead.
  */
 final class PartitionCursors {
-  /** For each partition, so that one without a leader holds up no other. */
+  /** The limit applies to each partition, so that a partition without a leader delays no other. */
   private static final int MAX_SCANS = 2;
 
-  /** After a purge, an older buffer is read again. That is cheaper than a check of each record. */
+  /**
+   * A buffer older than this is checked for purges as a whole, and read again if there was one.
+   * That is cheaper than checking each record.
+   */
   private static final long FRESH_NANOS = 1_000_000_000;
 
   static final Duration RETRY = Duration.ofSeconds(1);
@@ -44,10 +52,11 @@ final class PartitionCursors {
   ScanResult take(QueryCursor cursor) {
     if (cursor.buffer.isEmpty()) {
       boolean hasProgress =
-          cursor.reach == QueryMode.LIVE_WITH_PROGRESS && cursor.read.offset() > cursor.reported;
+          cursor.mode == QueryMode.LIVE_WITH_PROGRESS && cursor.read.offset() > cursor.reported;
       return hasProgress ? step(cursor, null, cursor.read) : null;
     }
-    // A renewal by the gate would hold up the other partitions of the query.
+    // Renew the lease here, because a renewal in PurgeFilterStage would delay the query's other
+    // partitions.
     if (lease.needsRenewal(port.now()) || port.now() - cursor.checkedAt > FRESH_NANOS) {
       check(cursor);
       return null;
@@ -82,7 +91,10 @@ final class PartitionCursors {
     buffers.drop(cursor);
   }
 
-  /** Only this read is linearizable, so only it can prove that a position is lost. */
+  /**
+   * Verifies the cursor's position with a linearizable read. A local read cannot prove that a
+   * position is lost, because the replica may merely be lagging.
+   */
   private void check(QueryCursor cursor) {
     if (!cursor.isBusy) {
       cursor.isBusy = true;
@@ -131,7 +143,7 @@ final class PartitionCursors {
       QueryCursor cursor = waiting.iterator().next();
       waiting.remove(cursor);
       scans++;
-      long until = cursor.reach == QueryMode.CURRENT ? cursor.end : Long.MAX_VALUE;
+      long until = cursor.mode == QueryMode.CURRENT ? cursor.end : Long.MAX_VALUE;
       port.ask(
           SessionRequest.Kind.READ_LOCAL,
           partition,
@@ -150,7 +162,8 @@ final class PartitionCursors {
       return;
     }
     if (cursor.filter.terms().get(0).kind() == StreamId.Kind.STATE) {
-      // The cleaner may have removed a state for a revision after the query's start.
+      // Compaction may have removed a state in favour of a revision written after the query
+      // started. Read further, or the query would miss that entity.
       cursor.end = Math.max(cursor.end, page.cleanedTo());
     }
     buffers.add(cursor, page.entries(), page, port.now());
@@ -158,7 +171,10 @@ final class PartitionCursors {
     buffers.trim();
   }
 
-  /** A live query outlasts each outage. A current one does once it has begun. */
+  /**
+   * Handles a response. A live query retries through any outage, whereas a current query retries
+   * only after it has reached the partition once.
+   */
   private void answered(QueryCursor cursor, Throwable failure, Runnable accept) {
     Runnable resume =
         () -> {
@@ -172,7 +188,7 @@ final class PartitionCursors {
       accept.run();
     } else if (failure instanceof JournalException it
         && it.error().isRetriable()
-        && (cursor.reach != QueryMode.CURRENT || cursor.end >= 0)) {
+        && (cursor.mode != QueryMode.CURRENT || cursor.end >= 0)) {
       cursor.isVerified = false;
       port.later(RETRY, resume);
       return;

@@ -18,13 +18,21 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The one reader of a partition's new records, for all cursors that have caught up. Its work for a
- * record depends only on the cursors that get it.
+ * Reads the new records of one journal partition once, and distributes them to all live persistence
+ * queries on this node that have caught up.
  *
- * <p>Invariant: an attached cursor has got all its records below {@link #position}.
+ * <p>Without it, a thousand live queries would read each record a thousand times. The queries'
+ * cursors (their positions and buffers) are indexed by tag, entity type or persistence ID, so a
+ * record costs work only for the queries that it matches. A cursor whose buffer is full is
+ * detached, and must catch up by itself.
+ *
+ * <p>Invariant: an attached cursor has received all its matching records below {@link #position}.
  */
 final class PartitionTailReader {
-  /** Under load, it lets records gather. The first record after a rest does not wait. */
+  /**
+   * The pause between reads, which batches records under load. An idle reader gets the next record
+   * at once.
+   */
   private static final Duration PAUSE = Duration.ofMillis(20);
 
   private static final ScanFilter ALL =
@@ -35,9 +43,9 @@ final class PartitionTailReader {
   private final QueryBufferBudget buffers;
   private final Set<QueryCursor> attached = new LinkedHashSet<>();
   private final Set<QueryCursor> withProgress = new LinkedHashSet<>();
-  private final Map<IndexKey, Set<QueryCursor>> byTerm = new HashMap<>();
+  private final Map<IndexKey, Set<QueryCursor>> byIndexKey = new HashMap<>();
 
-  /** Null while it does not run. */
+  /** The next position to read, or null while the reader is not running. */
   private LogPosition position;
 
   PartitionTailReader(int partition, ScanPort port, QueryBufferBudget buffers) {
@@ -52,7 +60,7 @@ final class PartitionTailReader {
 
   void attachIfCaughtUp(QueryCursor cursor, LogPosition logEnd) {
     long needed = Math.max(cursor.end, (position == null ? logEnd : position).offset());
-    if (cursor.reach == QueryMode.CURRENT
+    if (cursor.mode == QueryMode.CURRENT
         || cursor.read.offset() < needed
         || !attached.add(cursor)) {
       return;
@@ -60,8 +68,9 @@ final class PartitionTailReader {
     cursor
         .filter
         .terms()
-        .forEach(it -> byTerm.computeIfAbsent(it, term -> new LinkedHashSet<>()).add(cursor));
-    if (cursor.reach == QueryMode.LIVE_WITH_PROGRESS) {
+        .forEach(
+            it -> byIndexKey.computeIfAbsent(it, indexKey -> new LinkedHashSet<>()).add(cursor));
+    if (cursor.mode == QueryMode.LIVE_WITH_PROGRESS) {
       withProgress.add(cursor);
     }
     if (position == null) {
@@ -74,9 +83,9 @@ final class PartitionTailReader {
     if (attached.remove(cursor)) {
       cursor.advanceTo(position);
       withProgress.remove(cursor);
-      for (IndexKey term : cursor.filter.terms()) {
-        byTerm.computeIfPresent(
-            term, (key, all) -> all.remove(cursor) && all.isEmpty() ? null : all);
+      for (IndexKey indexKey : cursor.filter.terms()) {
+        byIndexKey.computeIfPresent(
+            indexKey, (key, all) -> all.remove(cursor) && all.isEmpty() ? null : all);
       }
     }
   }
@@ -116,8 +125,8 @@ final class PartitionTailReader {
     Map<QueryCursor, List<ScannedRecord>> receivers = new LinkedHashMap<>();
     withProgress.forEach(it -> receivers.put(it, new ArrayList<>()));
     for (ScannedRecord entry : page.entries()) {
-      for (IndexKey term : entry.terms()) {
-        for (QueryCursor cursor : byTerm.getOrDefault(term, Set.of())) {
+      for (IndexKey indexKey : entry.terms()) {
+        for (QueryCursor cursor : byIndexKey.getOrDefault(indexKey, Set.of())) {
           if (cursor.filter.hasSliceOf(entry.id())) {
             List<ScannedRecord> own = receivers.computeIfAbsent(cursor, it -> new ArrayList<>());
             if (own.isEmpty() || own.get(own.size() - 1).offset() < entry.offset()) {

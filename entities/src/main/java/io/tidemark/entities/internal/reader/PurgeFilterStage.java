@@ -17,8 +17,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Drops the elements that were purged after they were read. Unlike Akka's {@code mapAsync} and
- * {@code filter}, it decides only on demand. No stage with a buffer may follow it.
+ * The stream stage that keeps a persistence query from emitting data of an entity that was purged
+ * (completely erased) after the data had been read.
+ *
+ * <p>The check must happen at the last moment. Akka's {@code mapAsync} and {@code filter} fetch
+ * ahead, so an element that has passed them could wait for a slow consumer and be emitted after the
+ * purge. This stage checks an element only when there is demand for it. For the same reason, no
+ * stage with a buffer may follow it.
  */
 public final class PurgeFilterStage<T> extends GraphStage<FlowShape<T, T>> {
   private final Inlet<T> in = Inlet.create("read");
@@ -44,7 +49,7 @@ public final class PurgeFilterStage<T> extends GraphStage<FlowShape<T, T>> {
     private final AsyncCallback<CompletableFuture<Boolean>> answered =
         createAsyncCallback(this::decide);
 
-    /** Null unless its check runs. */
+    /** The element that is being checked, or null. */
     private T element;
 
     Logic() {

@@ -4,14 +4,19 @@ import io.tidemark.cluster.internal.journal.ScanPage;
 import java.time.Duration;
 
 /**
- * A node's permission to emit what it has read from a partition (J15). Each linearizable read
- * renews it. A purge outwaits it, so it needs no answer from the nodes that run queries.
+ * Lets a node's persistence queries emit buffered records without asking, for each record, whether
+ * its entity has been purged (completely erased).
+ *
+ * <p>No query may emit an entity's data after its purge has completed (J15). Every linearizable
+ * read of a partition returns the offset of the latest purge, and the node may rely on that answer
+ * for 900 ms. A purge waits for one second after its commit before it completes. By then all older
+ * answers have expired, so the purge needs no acknowledgement from the nodes that run queries.
  */
 final class PurgeLease {
   /** From a purge's commit to its completion. Longer than the lease, for clocks that drift. */
   static final Duration PURGE_WAIT = Duration.ofSeconds(1);
 
-  private static final long NANOS = 900_000_000;
+  private static final long LEASE_NANOS = 900_000_000;
 
   private boolean isKnown;
   private long askedAt;
@@ -27,13 +32,15 @@ final class PurgeLease {
     }
   }
 
-  /** It counts from the answer, so that slow answers do not stop all queries. */
+  /**
+   * Measures from the last response, so that slow responses cannot keep queries renewing forever.
+   */
   boolean needsRenewal(long now) {
-    return now - answeredAt > NANOS / 2;
+    return now - answeredAt > LEASE_NANOS / 2;
   }
 
   /** Returns whether no purge at or above an offset can have completed. */
   boolean excludesPurgeFrom(long offset, long now) {
-    return isKnown && now - askedAt < NANOS && lastPurge < offset;
+    return isKnown && now - askedAt < LEASE_NANOS && lastPurge < offset;
   }
 }

@@ -10,8 +10,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Counts the records that wait for all queries of a journal. Above the limit, it drops the buffer
- * that was used longest ago, whose query reads it again. So a stalled query holds up no other.
+ * Limits the memory for records that a node has read ahead for the persistence queries on one
+ * journal.
+ *
+ * <p>When the limit is exceeded, it empties the least recently used buffer, whose query reads those
+ * records again later. A query with a stalled consumer therefore cannot hold on to memory that
+ * other queries need.
  */
 final class QueryBufferBudget {
   private static final int LEAST_PAGE_BYTES = 16 << 10;
@@ -19,7 +23,7 @@ final class QueryBufferBudget {
 
   private final MemoryAccount memory;
   private final Consumer<QueryCursor> beforeDrop;
-  private final Set<QueryCursor> byUse = new LinkedHashSet<>();
+  private final Set<QueryCursor> leastRecentlyUsed = new LinkedHashSet<>();
 
   int cursors;
 
@@ -33,7 +37,7 @@ final class QueryBufferBudget {
     return memory.limit() / 2;
   }
 
-  /** So small that all cursors can have one. */
+  /** Returns a page size that is small enough for every cursor to buffer one page. */
   int pageBytes() {
     return (int)
         Math.max(LEAST_PAGE_BYTES, Math.min(MAX_PAGE_BYTES, limit() / 2 / Math.max(1, cursors)));
@@ -58,13 +62,13 @@ final class QueryBufferBudget {
     }
     cursor.advanceTo(page.next());
     if (!cursor.buffer.isEmpty()) {
-      byUse.add(cursor);
+      leastRecentlyUsed.add(cursor);
     }
   }
 
   void trim() {
-    while (memory.bytes() > limit() && byUse.size() > 1) {
-      drop(byUse.iterator().next());
+    while (memory.bytes() > limit() && leastRecentlyUsed.size() > 1) {
+      drop(leastRecentlyUsed.iterator().next());
     }
   }
 
@@ -72,15 +76,15 @@ final class QueryBufferBudget {
     ScannedRecord entry = cursor.buffer.remove();
     count(cursor, -entry.bytes());
     cursor.taken = new LogPosition(cursor.read.journal(), entry.offset() + 1, entry.epoch());
-    byUse.remove(cursor);
+    leastRecentlyUsed.remove(cursor);
     if (!cursor.buffer.isEmpty()) {
-      byUse.add(cursor);
+      leastRecentlyUsed.add(cursor);
     }
     return entry;
   }
 
   void drop(QueryCursor cursor) {
-    if (byUse.remove(cursor)) {
+    if (leastRecentlyUsed.remove(cursor)) {
       beforeDrop.accept(cursor);
       cursor.buffer.clear();
       count(cursor, -cursor.bytes);

@@ -7,15 +7,17 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * One query's place in one partition, with the records that wait for it.
+ * The position of one running persistence query in one journal partition, together with the records
+ * that have been read ahead but not yet consumed.
  *
- * <p>Invariant: the buffer has the matching records from {@link #taken} to {@link #read}. So it may
- * be dropped at any time.
+ * <p>Invariant: the buffer holds exactly the matching records between {@link #taken}, up to which
+ * the query has consumed, and {@link #read}, up to which the log has been read. The buffer can
+ * therefore be dropped at any time to free memory, and be read again.
  */
 final class QueryCursor {
   final int partition;
   final ScanFilter filter;
-  final QueryMode reach;
+  final QueryMode mode;
 
   /** Makes the query poll again, later. */
   final Runnable wake;
@@ -28,16 +30,16 @@ final class QueryCursor {
   /** The offset after the last step that the query has got. */
   long reported;
 
-  /** Of the partition at the query's start; −1 until it is known. */
+  /** The partition's end offset when the query started, or -1 until it is known. */
   long end = -1;
 
   /** Whether {@link #read} is known to be in the log's history. */
   boolean isVerified;
 
-  /** Whether it steps back by one record, once its position is verified. */
+  /** Whether to read the previous record again, because only some of its events were emitted. */
   boolean repeatsLast;
 
-  /** At this time, no purge below this offset concerned the buffer. */
+  /** When it was last confirmed that no purge below {@link #checkedTo} affects the buffer. */
   long checkedAt;
 
   long checkedTo;
@@ -51,14 +53,14 @@ final class QueryCursor {
   Throwable failure;
 
   QueryCursor(
-      int partition, QueryStartPosition from, ScanFilter filter, QueryMode reach, Runnable wake) {
+      int partition, QueryStartPosition from, ScanFilter filter, QueryMode mode, Runnable wake) {
     this.partition = partition;
     this.taken = from.position();
     this.read = from.position();
     this.reported = from.position().offset();
     this.repeatsLast = from.emitted() > 0;
     this.filter = filter;
-    this.reach = reach;
+    this.mode = mode;
     this.wake = wake;
   }
 
@@ -66,8 +68,8 @@ final class QueryCursor {
     read = position.offset() >= read.offset() ? position : read;
   }
 
-  /** A current query has read all, also if some records still wait. */
+  /** Returns whether a current query has read to its end, even if records are still buffered. */
   boolean hasReadAll() {
-    return reach == QueryMode.CURRENT && isVerified && read.offset() >= end;
+    return mode == QueryMode.CURRENT && isVerified && read.offset() >= end;
   }
 }

@@ -7,10 +7,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** All running queries of a node on one journal. A pure core, which is not thread-safe. */
+/**
+ * Supplies records to all persistence queries that run on one node against one replicated journal.
+ * Managing them together lets them share their reads of new records and one memory limit.
+ *
+ * <p>Each query opens a {@link Feed}, which polls the query's partitions round-robin. All I/O and
+ * timing go through {@link ScanPort}, so this logic can be tested deterministically. This class is
+ * not thread-safe.
+ */
 final class QueryFeedCore {
-  /** So long, a query waits until all its positions are verified. A lost one then emits nothing. */
-  private static final Duration VERIFY = Duration.ofSeconds(2);
+  /**
+   * How long a query waits for its start positions to be verified in all partitions. The wait lets
+   * a query with an invalid offset fail before it emits anything, and the limit keeps an
+   * unavailable partition from blocking the others.
+   */
+  private static final Duration VERIFICATION_TIMEOUT = Duration.ofSeconds(2);
 
   private final ScanPort port;
   private final List<PartitionCursors> partitions = new ArrayList<>();
@@ -33,11 +44,11 @@ final class QueryFeedCore {
    *     the core
    */
   Feed open(
-      ScanFilter filter, Map<Integer, QueryStartPosition> from, QueryMode reach, Runnable wake) {
+      ScanFilter filter, Map<Integer, QueryStartPosition> from, QueryMode mode, Runnable wake) {
     Feed feed = new Feed(wake);
     from.forEach(
         (partition, at) ->
-            feed.cursors.add(new QueryCursor(partition, at, filter, reach, feed::wake)));
+            feed.cursors.add(new QueryCursor(partition, at, filter, mode, feed::wake)));
     buffers.cursors += from.size();
     return feed;
   }
@@ -93,7 +104,7 @@ final class QueryFeedCore {
         isVerifying = true;
         cursors.forEach(it -> partitions.get(it.partition).fill(it));
         port.later(
-            VERIFY,
+            VERIFICATION_TIMEOUT,
             () -> {
               hasBegun = true;
               wake();

@@ -14,7 +14,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** A feed as a source. It takes a record only on demand, and locks the core for each call. */
+/**
+ * The Akka Streams source of one persistence query, which takes journal records from the node's
+ * shared {@link QueryFeedCore} and converts them into elements.
+ *
+ * <p>It takes a record only when there is demand. Until then, records stay in the shared buffers,
+ * where they count towards the memory limit and can be discarded if their entity is erased. The
+ * core is not thread-safe, so every access holds a lock.
+ */
 final class QueryFeedSource<T> extends GraphStage<SourceShape<T>> {
   private final Outlet<T> out = Outlet.create("journal");
   private final SourceShape<T> shape = SourceShape.of(out);
@@ -23,8 +30,8 @@ final class QueryFeedSource<T> extends GraphStage<SourceShape<T>> {
   private final Supplier<Function<ScanResult, CompletionStage<T>>> converters;
 
   /**
-   * @param converters gives one for each run. A {@code mapAsync} would keep a record beyond the
-   *     reach of a purge
+   * @param converters creates a converter for each materialization. A separate {@code mapAsync}
+   *     would buffer a record where a purge could not discard it
    */
   QueryFeedSource(
       Object lock,

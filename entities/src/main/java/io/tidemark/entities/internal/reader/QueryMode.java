@@ -1,11 +1,17 @@
 package io.tidemark.entities.internal.reader;
 
-/** How far a reader reads. */
+/**
+ * Says whether a query on the replicated journal completes at the current end of the log, like
+ * {@code currentEventsByTag}, or keeps waiting for new records, like {@code eventsByTag}.
+ */
 public enum QueryMode {
   /** Up to the records that were committed at its start. */
   CURRENT,
   LIVE,
 
-  /** Live, and it also learns how far it has come while nothing matches. */
+  /**
+   * Like {@link #LIVE}, but also reports progress past records that do not match, so that a stored
+   * offset can advance.
+   */
   LIVE_WITH_PROGRESS
 }

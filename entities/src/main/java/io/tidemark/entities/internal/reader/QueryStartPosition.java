@@ -3,10 +3,11 @@ package io.tidemark.entities.internal.reader;
 import io.tidemark.cluster.internal.journal.LogPosition;
 
 /**
- * Where a reader begins in a partition.
+ * The point at which a persistence query starts or resumes in one journal partition. One record can
+ * hold several events, so this point can lie in the middle of a record.
  *
- * @param emitted if not 0, the reader has had only so many elements of the record before the
- *     position, and reads that record again
+ * @param emitted 0 at a record boundary; otherwise the number of elements already emitted from the
+ *     record just before {@code position}, which is then read again
  */
 public record QueryStartPosition(LogPosition position, int emitted) {
   public static final QueryStartPosition FIRST = new QueryStartPosition(LogPosition.START, 0);

@@ -6,7 +6,13 @@ import io.tidemark.internal.protocol.replica.SessionRequest;
 import java.time.Duration;
 import java.util.function.BiConsumer;
 
-/** The way of readers to a journal. Callbacks come one at a time, and never during a call. */
+/**
+ * Gives the logic behind persistence queries access to the journal's partitions, a timer and the
+ * clock, so that tests can replace all three.
+ *
+ * <p>Callbacks run one at a time, and never from within the method that registered them, so the
+ * logic needs no locking of its own.
+ */
 interface ScanPort {
   String topic();
 

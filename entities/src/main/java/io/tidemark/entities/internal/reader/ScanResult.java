@@ -4,12 +4,14 @@ import io.tidemark.cluster.internal.journal.LogPosition;
 import io.tidemark.cluster.internal.journal.ScannedRecord;
 
 /**
- * One step of a reader through a partition.
+ * A journal record that matches a persistence query, or a notice that the query has advanced
+ * without finding one, together with the position from which to resume.
  *
- * @param entry null if the reader has only passed records that do not match
- * @param after where to continue after this step
- * @param end of the partition when the reader began
- * @param checkedTo no purge below this offset has removed the entry
+ * @param entry the record, or null if only records that do not match were read
+ * @param after the position from which to resume
+ * @param end the partition's end offset when the query started
+ * @param checkedTo the offset up to which the log is known to contain no purge (erasure of an
+ *     entity) that affects the record
  */
 public record ScanResult(
     int partition, ScannedRecord entry, LogPosition after, long end, long checkedTo) {}

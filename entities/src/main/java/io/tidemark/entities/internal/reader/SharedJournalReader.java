@@ -27,7 +27,15 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The one reader of a node for a journal: the shell around {@link QueryFeedCore}. Thread-safe. */
+/**
+ * The entry point through which all persistence queries, projections and outboxes on a node scan a
+ * replicated journal. There is one thread-safe instance for each journal, so that they share their
+ * reads of new records and one memory limit.
+ *
+ * <p>{@link QueryFeedCore} decides what to read. This class performs the I/O for it, exposes the
+ * results as Akka Streams sources, and filters out the data of entities that were purged
+ * (completely erased) after it was read.
+ */
 public final class SharedJournalReader {
 
   private record Element<T>(T value, PurgeCheck check) {}
@@ -46,7 +54,7 @@ public final class SharedJournalReader {
 
   private final JournalStores stores;
 
-  /** It is its own lock. */
+  /** Every access must synchronize on this object. */
   private final QueryFeedCore feeds;
 
   private SharedJournalReader(JournalStores stores) {
@@ -73,22 +81,25 @@ public final class SharedJournalReader {
   public <T> Source<T, NotUsed> read(
       ScanFilter filter,
       Map<Integer, QueryStartPosition> from,
-      QueryMode reach,
+      QueryMode mode,
       Supplier<Function<ScanResult, CompletionStage<T>>> converters) {
     return Source.fromGraph(
-        new QueryFeedSource<>(feeds, wake -> feeds.open(filter, from, reach, wake), converters));
+        new QueryFeedSource<>(feeds, wake -> feeds.open(filter, from, mode, wake), converters));
   }
 
-  /** The same with any number of elements for a record. None comes after its entity's purge. */
+  /**
+   * Like {@link #read}, but a record can yield several elements. None is emitted after its entity's
+   * purge.
+   */
   public <T> Source<T, NotUsed> elements(
       ScanFilter filter,
       Map<Integer, QueryStartPosition> from,
-      QueryMode reach,
+      QueryMode mode,
       Supplier<Function<ScanResult, CompletionStage<List<T>>>> converters) {
     return this.<List<Element<T>>>read(
             filter,
             from,
-            reach,
+            mode,
             () -> {
               Function<ScanResult, CompletionStage<List<T>>> convert = converters.get();
               return found -> {
@@ -107,8 +118,9 @@ public final class SharedJournalReader {
   public CompletionStage<ScanPage> scan(int partition, ScanRequest scan) {
     long askedAt = System.nanoTime();
     return stores.call(
-        it ->
-            it.streams()
+        started ->
+            started
+                .streams()
                 .scan(SessionRequest.Kind.READ, partition, scan)
                 .thenApply(
                     page -> {
@@ -119,12 +131,12 @@ public final class SharedJournalReader {
                     }));
   }
 
-  /** Loads a large value. The result is null without a value, or if the cleaner has removed it. */
+  /** Loads a large value. The result is null without a value, or if compaction has removed it. */
   public CompletionStage<JournalRecord> contentOf(ScannedRecord entry) {
     JournalRecord content = entry.content();
     return content instanceof JournalRecord.LargeValueCommit large
         ? stores
-            .call(it -> LargeValueStore.load(it.streams(), entry.id(), large))
+            .call(started -> LargeValueStore.load(started.streams(), entry.id(), large))
             .thenApply(value -> value.map(JournalRecord::decode).orElse(null))
         : CompletableFuture.completedFuture(content);
   }
@@ -163,7 +175,7 @@ public final class SharedJournalReader {
       this.from = from;
     }
 
-    /** Knows each purge that has completed before this call. */
+    /** Takes into account every purge that has completed before this call. */
     public CompletionStage<Boolean> isPurged() {
       int partition = stores.journal().partitionOf(id);
       synchronized (feeds) {
@@ -194,7 +206,7 @@ public final class SharedJournalReader {
         ScanRequest scan,
         BiConsumer<ScanPage, Throwable> then) {
       stores
-          .call(it -> it.streams().scan(kind, partition, scan))
+          .call(started -> started.streams().scan(kind, partition, scan))
           .whenCompleteAsync(
               (page, failure) -> locked(() -> then.accept(page, failure)),
               stores.system().executionContext());

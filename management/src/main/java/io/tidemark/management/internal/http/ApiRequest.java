@@ -11,7 +11,11 @@ import io.tidemark.internal.security.ReservedResources;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import java.util.Map;
 
-/** One request to the API: who asks, and with which parameters. */
+/**
+ * A request to the dashboard's HTTP API, with the caller's identity and the query parameters. Its
+ * methods validate parameters and check the caller's ACLs, and throw an {@link HttpException} with
+ * the appropriate status, so that all routes report such errors in the same way.
+ */
 record ApiRequest(Node node, Caller caller, Map<String, String> parameters) {
   boolean may(RequiredPermission access) {
     return node.broker().allows(caller, access);

@@ -14,8 +14,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 
 /**
- * Takes, lists, checks and restores backups. The controller does the work, and this node keeps no
- * state. So each answer comes at once, and the caller may continue with any node.
+ * The HTTP endpoints with which the dashboard and the command line take, list, verify and restore
+ * backups.
+ *
+ * <p>These tasks can outlast any HTTP timeout, so they run on the active controller. Each response
+ * returns the task's ID and progress, and the caller polls until the task is done. The serving node
+ * keeps no state, so the caller can continue polling on any node.
  */
 final class BackupRoutes {
   private static final String ID = "\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}";

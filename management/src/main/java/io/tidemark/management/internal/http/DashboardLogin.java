@@ -9,11 +9,17 @@ import akka.http.javadsl.model.headers.HttpCredentials;
 import io.tidemark.internal.settings.SettingsReader;
 import java.security.MessageDigest;
 
-/** The dashboard's password. It comes as a bearer token, or by basic authentication. */
+/**
+ * Checks that an HTTP request to the dashboard carries the password from {@code
+ * tidemark.management.password}, either as a bearer token or through basic authentication, where
+ * the user name is ignored.
+ */
 public final class DashboardLogin {
   public static final String PASSWORD = "tidemark.management.password";
 
-  /** Guesses are not slowed down, so there must be too many to try. */
+  /**
+   * Login attempts are not rate-limited, so the password must be too long for a brute-force attack.
+   */
   private static final int MIN_LENGTH = 16;
 
   private final byte[] password;
@@ -40,7 +46,7 @@ public final class DashboardLogin {
     return request
         .getHeader(Authorization.class)
         .map(it -> secretOf(it.credentials()).getBytes(UTF_8))
-        // The time depends only on the length of the first argument.
+        // Prevents timing attacks: the duration depends only on the length of the caller's guess.
         .filter(it -> MessageDigest.isEqual(it, password))
         .isPresent();
   }

@@ -13,8 +13,11 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 
 /**
- * The dashboard as one document. Its policy lets the browser run only this script, and send
- * requests only to this server.
+ * Assembles the dashboard's HTML, CSS and JavaScript resources into a single HTTP response.
+ *
+ * <p>The page displays untrusted data, such as record values. As a defence against cross-site
+ * scripting, its Content Security Policy lets the browser run only the bundled script and connect
+ * only to this server.
  */
 final class DashboardPage {
   static final HttpResponse RESPONSE = assemble();

@@ -40,8 +40,13 @@ import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 
 /**
- * The page and its API for one caller. Changes use PUT and DELETE, because browsers do not let
- * other web sites send those.
+ * The Akka HTTP routes under {@code /tidemark/}, which serve the dashboard's page and the JSON API
+ * that the page and the command line use.
+ *
+ * <p>An instance acts for one principal, whose ACLs apply to each request. It dispatches requests
+ * to their handlers, turns failures into JSON errors, and records changes in the audit log. Changes
+ * use only PUT and DELETE, which prevents cross-site request forgery because browsers do not let
+ * other sites send these methods.
  */
 public final class DashboardRoutes {
   private static final Logger AUDIT = EscapingLogger.of(NodeLoggerNames.AUDIT);
@@ -51,20 +56,23 @@ public final class DashboardRoutes {
 
   private final ActorSystem<?> system;
   private final Caller caller;
-  private final Permissions rights;
+  private final Permissions permissions;
 
   /** What visitors may do at most, whatever the ACLs allow. */
   public enum Permissions {
-    /** Everything but records and changes. */
+    /**
+     * May see the cluster's status, but may neither read the application's data nor change
+     * anything.
+     */
     OVERVIEW,
     READ,
     CHANGE
   }
 
-  public DashboardRoutes(ActorSystem<?> system, Caller caller, Permissions rights) {
+  public DashboardRoutes(ActorSystem<?> system, Caller caller, Permissions permissions) {
     this.system = system;
     this.caller = caller;
-    this.rights = rights;
+    this.permissions = permissions;
   }
 
   public Route all() {
@@ -106,9 +114,11 @@ public final class DashboardRoutes {
     return CompletableFuture.completedFuture(request)
         .thenApply(it -> new ApiRequest(node, caller, HeaderParameters.queryOf(it).toMap()))
         .thenCompose(
-            it -> {
-              it.require(RequiredPermission.cluster(Operation.DESCRIBE));
-              return (method.equals("GET") ? read(name, it) : change(method + " " + name, it))
+            apiRequest -> {
+              apiRequest.require(RequiredPermission.cluster(Operation.DESCRIBE));
+              return (method.equals("GET")
+                      ? read(name, apiRequest)
+                      : change(method + " " + name, apiRequest))
                   .thenApplyAsync(
                       result -> json(StatusCodes.OK, result), system.executionContext());
             })
@@ -147,14 +157,16 @@ public final class DashboardRoutes {
   private CompletionStage<?> read(String name, ApiRequest apiRequest) {
     return switch (name) {
       case "status" ->
-          now().thenApply(it -> maySeeData(apiRequest) ? it.status() : it.status().withoutData());
-      case "topics" -> now().thenApply(it -> DashboardTables.topics(apiRequest, it));
-      case "topic" -> now().thenApply(it -> DashboardTables.topic(apiRequest, it));
-      case "rights" -> CompletableFuture.completedFuture(changesOf(apiRequest));
-      case "partitions" -> now().thenApply(it -> DashboardTables.partitions(apiRequest, it));
-      case "partition" -> now().thenCompose(it -> partition(apiRequest, it.view()));
-      case "groups" -> now().thenApply(it -> DashboardTables.groups(apiRequest, it));
-      case "group" -> now().thenApply(it -> DashboardTables.group(apiRequest, it));
+          clusterSnapshot()
+              .thenApply(it -> maySeeData(apiRequest) ? it.status() : it.status().withoutData());
+      case "topics" -> clusterSnapshot().thenApply(it -> DashboardTables.topics(apiRequest, it));
+      case "topic" -> clusterSnapshot().thenApply(it -> DashboardTables.topic(apiRequest, it));
+      case "rights" -> CompletableFuture.completedFuture(allowedChanges(apiRequest));
+      case "partitions" ->
+          clusterSnapshot().thenApply(it -> DashboardTables.partitions(apiRequest, it));
+      case "partition" -> clusterSnapshot().thenCompose(it -> partition(apiRequest, it.view()));
+      case "groups" -> clusterSnapshot().thenApply(it -> DashboardTables.groups(apiRequest, it));
+      case "group" -> clusterSnapshot().thenApply(it -> DashboardTables.group(apiRequest, it));
       case "backups" -> BackupRoutes.run(apiRequest, BackupTask.Kind.LIST);
       case "records" -> {
         requireLogin();
@@ -166,7 +178,7 @@ public final class DashboardRoutes {
       }
       case "machine" -> {
         requireLogin();
-        yield now().thenCompose(it -> MachineRoutes.inspect(apiRequest, it.view()));
+        yield clusterSnapshot().thenCompose(it -> MachineRoutes.inspect(apiRequest, it.view()));
       }
       case "type" -> {
         requireLogin();
@@ -182,7 +194,8 @@ public final class DashboardRoutes {
       }
       case "log-levels" ->
           CompletableFuture.completedFuture(
-              Map.of("readOnly", rights != Permissions.CHANGE, "levels", LogLevelRoutes.all()));
+              Map.of(
+                  "readOnly", permissions != Permissions.CHANGE, "levels", LogLevelRoutes.all()));
       default -> throw unknown("GET " + name);
     };
   }
@@ -200,7 +213,7 @@ public final class DashboardRoutes {
 
   private CompletionStage<?> change(String call, ApiRequest apiRequest) {
     requireLogin();
-    if (rights != Permissions.CHANGE) {
+    if (permissions != Permissions.CHANGE) {
       throw new HttpException(
           StatusCodes.FORBIDDEN,
           "The dashboard is read-only. To allow changes, set akka.management.http.route-providers-read-only = false");
@@ -239,8 +252,8 @@ public final class DashboardRoutes {
   }
 
   /** Which buttons the page shows. Each change is checked again when it is requested. */
-  private Map<String, Boolean> changesOf(ApiRequest apiRequest) {
-    boolean mayChange = rights == Permissions.CHANGE;
+  private Map<String, Boolean> allowedChanges(ApiRequest apiRequest) {
+    boolean mayChange = permissions == Permissions.CHANGE;
     return Map.of(
         "cluster",
         mayChange && apiRequest.may(RequiredPermission.cluster(Operation.ALTER)),
@@ -256,21 +269,21 @@ public final class DashboardRoutes {
   }
 
   private boolean maySeeData(ApiRequest apiRequest) {
-    return rights != Permissions.OVERVIEW
+    return permissions != Permissions.OVERVIEW
         && apiRequest.node().broker().image().topicsByName().keySet().stream()
             .filter(it -> it.startsWith(TopicName.MACHINES) || it.startsWith(TopicName.JOURNAL))
             .allMatch(it -> apiRequest.may(RequiredPermission.topic(Operation.READ, it)));
   }
 
   private void requireLogin() {
-    if (rights == Permissions.OVERVIEW) {
+    if (permissions == Permissions.OVERVIEW) {
       throw new HttpException(
           StatusCodes.FORBIDDEN,
           "Records and changes need a login; set " + DashboardLogin.PASSWORD);
     }
   }
 
-  private CompletionStage<ClusterMonitor.Snapshot> now() {
+  private CompletionStage<ClusterMonitor.Snapshot> clusterSnapshot() {
     return ClusterMonitor.get(system).snapshot();
   }
 

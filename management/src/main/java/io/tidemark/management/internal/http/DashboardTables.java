@@ -13,7 +13,12 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** The dashboard's tables, a page at a time, with the rows that the caller may describe. */
+/**
+ * Builds the dashboard's tables of topics, partitions and consumer groups from the latest
+ * monitoring data. Tables are filtered, sorted and paginated on the server, because a cluster can
+ * have thousands of partitions. They contain only resources for which the caller has the DESCRIBE
+ * permission.
+ */
 final class DashboardTables {
   private static final int PAGE_ROWS = 50;
 
@@ -27,63 +32,68 @@ final class DashboardTables {
   private DashboardTables() {}
 
   /** Internal topics come last. */
-  static Page<TopicRow> topics(ApiRequest apiRequest, Snapshot now) {
+  static Page<TopicRow> topics(ApiRequest apiRequest, Snapshot snapshot) {
     return page(
         apiRequest,
-        now.view().image().topicsByName().keySet().stream()
+        snapshot.view().image().topicsByName().keySet().stream()
             .filter(it -> showsTopic(apiRequest, it))
             .sorted(Comparator.comparing(TopicName::isInternal))
             .toList(),
         TopicName::isInternal,
-        it -> rowOf(apiRequest, now, it));
+        topic -> rowOf(apiRequest, snapshot, topic));
   }
 
-  static TopicRow topic(ApiRequest apiRequest, Snapshot now) {
+  static TopicRow topic(ApiRequest apiRequest, Snapshot snapshot) {
     String name = apiRequest.text("id");
     apiRequest.require(RequiredPermission.topic(Operation.DESCRIBE, name));
-    if (!now.view().image().topicsByName().containsKey(name)) {
+    if (!snapshot.view().image().topicsByName().containsKey(name)) {
       throw new HttpException(StatusCodes.NOT_FOUND, "Topic '%s' does not exist".formatted(name));
     }
-    return rowOf(apiRequest, now, name);
+    return rowOf(apiRequest, snapshot, name);
   }
 
-  private static TopicRow rowOf(ApiRequest apiRequest, Snapshot now, String topic) {
+  private static TopicRow rowOf(ApiRequest apiRequest, Snapshot snapshot, String topic) {
     return TopicRow.of(
-        now.view(),
+        snapshot.view(),
         topic,
         apiRequest.may(RequiredPermission.topic(Operation.DESCRIBE_CONFIGS, topic)));
   }
 
-  static Page<PartitionRow> partitions(ApiRequest apiRequest, Snapshot now) {
+  static Page<PartitionRow> partitions(ApiRequest apiRequest, Snapshot snapshot) {
     return page(
         apiRequest,
-        PartitionRow.worstFirst(now.view().image(), it -> showsTopic(apiRequest, it)),
-        it -> PartitionRow.isInternalAndInSync(now.view(), it),
-        it -> PartitionRow.of(now.view(), it));
+        PartitionRow.worstFirst(snapshot.view().image(), it -> showsTopic(apiRequest, it)),
+        partition -> PartitionRow.isInternalAndInSync(snapshot.view(), partition),
+        partition -> PartitionRow.of(snapshot.view(), partition));
   }
 
   /** The groups that have stood still longest come first. */
-  static Page<GroupRow> groups(ApiRequest apiRequest, Snapshot now) {
+  static Page<GroupRow> groups(ApiRequest apiRequest, Snapshot snapshot) {
     List<GroupLag> shown =
-        now.groups().stream()
+        snapshot.groups().stream()
             .filter(
-                it ->
-                    it.id().contains(apiRequest.text("filter"))
-                        && apiRequest.may(RequiredPermission.group(Operation.DESCRIBE, it.id())))
+                group ->
+                    group.id().contains(apiRequest.text("filter"))
+                        && apiRequest.may(RequiredPermission.group(Operation.DESCRIBE, group.id())))
             .sorted(Comparator.comparingLong(it -> -it.stalledMs()))
             .toList();
     return page(
         apiRequest,
         shown,
-        it ->
-            new GroupRow(it.id(), it.coordinator(), it.members().size(), it.lag(), it.stalledMs()));
+        group ->
+            new GroupRow(
+                group.id(),
+                group.coordinator(),
+                group.members().size(),
+                group.lag(),
+                group.stalledMs()));
   }
 
-  static Page<GroupLag.Position> group(ApiRequest apiRequest, Snapshot now) {
+  static Page<GroupLag.Position> group(ApiRequest apiRequest, Snapshot snapshot) {
     String id = apiRequest.text("id");
     apiRequest.require(RequiredPermission.group(Operation.DESCRIBE, id));
     GroupLag group =
-        now.groups().stream()
+        snapshot.groups().stream()
             .filter(it -> it.id().equals(id))
             .findAny()
             .orElseThrow(

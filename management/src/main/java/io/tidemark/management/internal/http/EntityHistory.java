@@ -25,7 +25,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
-/** One page of an entity's events in the replicated journal, and its durable state. */
+/**
+ * The HTTP endpoints with which an operator inspects an Akka Persistence entity in the replicated
+ * journal. One returns a page of the entity's events and its durable state, without deserializing
+ * them or starting the entity. The other makes a projection or an outbox skip an event on which it
+ * keeps failing.
+ */
 final class EntityHistory {
   private static final int MAX_EVENTS = 100;
   private static final String OUTBOX = "outbox/";
@@ -146,23 +151,28 @@ final class EntityHistory {
               events.stream()
                   .limit(MAX_EVENTS + 1L - shown.size())
                   .forEach(
-                      it ->
+                      event ->
                           shown.add(
-                              show(it.sequenceNr(), it.timestamp(), it.tags(), it.payload())));
+                              show(
+                                  event.sequenceNr(),
+                                  event.timestamp(),
+                                  event.tags(),
+                                  event.payload())));
               return fill(replay, shown);
             });
   }
 
-  private static DisplayedEntry show(JournalRecord.State it) {
-    List<String> tags = it.tag().isEmpty() ? List.of() : List.of(it.tag());
-    return it.value()
-        .map(value -> show(it.revision(), it.timestamp(), tags, value))
-        .orElse(new DisplayedEntry(it.revision(), it.timestamp(), "", tags, "(deleted)"));
+  private static DisplayedEntry show(JournalRecord.State state) {
+    List<String> tags = state.tag().isEmpty() ? List.of() : List.of(state.tag());
+    return state
+        .value()
+        .map(value -> show(state.revision(), state.timestamp(), tags, value))
+        .orElse(new DisplayedEntry(state.revision(), state.timestamp(), "", tags, "(deleted)"));
   }
 
   private static DisplayedEntry show(
-      long number, long timeMs, List<String> tags, SerializedPayload it) {
+      long number, long timeMs, List<String> tags, SerializedPayload payload) {
     return new DisplayedEntry(
-        number, timeMs, it.manifest(), tags, StoredValueFormatter.of(it.bytes()));
+        number, timeMs, payload.manifest(), tags, StoredValueFormatter.of(payload.bytes()));
   }
 }

@@ -19,8 +19,13 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Moves the offsets of a group without members. The node's own client may do everything, so this
- * class checks the caller's rights: READ on the group and its topics, as for a commit.
+ * The HTTP endpoint that resets a consumer group's offsets to the earliest record, the end of the
+ * log or a point in time, so that an operator can reprocess or skip records. The group must have no
+ * active members.
+ *
+ * <p>The reset runs through the node's own client, which is not subject to ACLs. This class
+ * therefore checks that the caller has READ permission on the group and its topics, as for an
+ * offset commit.
  */
 final class GroupOffsetReset {
   private static final int PARALLELISM = 16;

@@ -13,12 +13,17 @@ import java.util.StringJoiner;
 import java.util.function.BiConsumer;
 
 /**
- * Parameters that travel in headers. The server belongs to the application, and by default takes
- * URIs of 2 KiB and headers of 8 KiB each. A machine's ID can take 9,000 bytes in a URI, but only
- * 4,000 in Base64.
+ * Moves long query parameters of the dashboard's API into HTTP headers on the client, and restores
+ * them on the server.
+ *
+ * <p>A state machine's ID can take 9,000 bytes when percent-encoded, but Akka HTTP by default
+ * limits a URI to 2 KiB, and the server's settings belong to the application. In Base64, the same
+ * ID takes at most 4,000 bytes, which fits the default limit of 8 KiB for a header.
  */
 public final class HeaderParameters {
-  /** A number follows it. The value is {@code name=value} in UTF-8 and Base64. */
+  /**
+   * The headers' name prefix, followed by a counter. Each value is {@code name=value} in Base64.
+   */
   private static final String HEADER = "tidemark-parameter-";
 
   private static final int MAX_IN_URI = 500;
@@ -32,12 +37,12 @@ public final class HeaderParameters {
     }
     StringJoiner rest = new StringJoiner("&", uri.toString().split("\\?", 2)[0] + "?", "");
     int moved = 0;
-    for (String it : uri.getRawQuery().split("&", -1)) {
-      if (it.length() > MAX_IN_URI) {
-        byte[] plain = URLDecoder.decode(it, UTF_8).getBytes(UTF_8);
+    for (String parameter : uri.getRawQuery().split("&", -1)) {
+      if (parameter.length() > MAX_IN_URI) {
+        byte[] plain = URLDecoder.decode(parameter, UTF_8).getBytes(UTF_8);
         headers.accept(HEADER + moved++, Base64.getEncoder().encodeToString(plain));
       } else {
-        rest.add(it);
+        rest.add(parameter);
       }
     }
     return URI.create(rest.toString());
@@ -46,9 +51,9 @@ public final class HeaderParameters {
   /** The parameters of the URI and of the headers. */
   static Query queryOf(HttpRequest request) {
     Query all = request.getUri().query();
-    for (HttpHeader it : request.getHeaders()) {
-      if (it.lowercaseName().startsWith(HEADER)) {
-        String[] parts = decode(it).split("=", 2);
+    for (HttpHeader header : request.getHeaders()) {
+      if (header.lowercaseName().startsWith(HEADER)) {
+        String[] parts = decode(header).split("=", 2);
         all = all.withParam(parts[0], parts.length == 2 ? parts[1] : "");
       }
     }

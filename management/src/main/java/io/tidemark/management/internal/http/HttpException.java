@@ -2,7 +2,10 @@ package io.tidemark.management.internal.http;
 
 import akka.http.javadsl.model.StatusCode;
 
-/** A request that is not carried out. The message says why, and what to do. */
+/**
+ * Fails a request to the dashboard's API with a specific HTTP status. The message is returned to
+ * the operator in the JSON response, so it should say what went wrong and what to do.
+ */
 final class HttpException extends RuntimeException {
   private final transient StatusCode status;
 

@@ -11,7 +11,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.slf4j.LoggerFactory;
 
-/** Reads and sets the log levels of this process. SLF4J has no API for it, so it needs Logback. */
+/**
+ * The HTTP endpoints with which an operator reads and changes this node's log levels without a
+ * restart. They work only with Logback, because SLF4J has no API for setting levels, and they
+ * cannot be used to silence the audit log.
+ */
 final class LogLevelRoutes {
   private static final List<String> LEVELS =
       List.of("TRACE", "DEBUG", "INFO", "WARN", "ERROR", "OFF", "INHERIT");
@@ -43,7 +47,7 @@ final class LogLevelRoutes {
     }
   }
 
-  /** Only loaded where Logback is. */
+  /** A separate class, so that the outer class can be loaded without Logback on the class path. */
   private static final class Logback {
     private static final LoggerContext CONTEXT = (LoggerContext) LoggerFactory.getILoggerFactory();
 

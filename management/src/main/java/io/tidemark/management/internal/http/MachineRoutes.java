@@ -17,7 +17,12 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
-/** Shows state machines and their lists, sends operator commands, removes types and frees locks. */
+/**
+ * The HTTP endpoints with which an operator inspects and repairs replicated state machines from the
+ * dashboard or the command line. They show a state machine's state and history, page through the
+ * named lists of IDs that a type maintains, send a command given as JSON, remove an unused type,
+ * and force the release of a distributed lock.
+ */
 final class MachineRoutes {
   private static final int PAGE_IDS = 50;
 

@@ -18,8 +18,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /**
- * Sends an operator's requests to the leaders of one state machine type. The requests travel with
- * the node's own permissions, so an instance can be obtained only by checking the operator's.
+ * Forwards an operator's requests from the dashboard's API to the partition leaders of one state
+ * machine type, and converts their failures into HTTP errors.
+ *
+ * <p>The leaders see these requests as coming from a trusted node. So that no endpoint can forget
+ * the operator's ACLs, the only way to obtain an instance is {@code authorize}, which checks them.
  */
 final class MachineTypeClient {
   /** Shorter than the page's timeout, so that the page can show the reason. */

@@ -15,12 +15,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Adds to a state machine's view the messages that it has sent and that are parked at their
- * receivers. The sender's partition regards such a message as delivered, so an order that waits for
- * its result would otherwise seem to wait for nothing.
+ * Finds the messages that a state machine has sent and that are <em>parked</em> at their receivers,
+ * that is, kept for a later retry because the receiver failed to handle them. The dashboard shows
+ * them on the sender's page.
  *
- * <p>The search asks only the partitions that report parked messages, and only those that the
- * operator may read.
+ * <p>The sender regards such a message as delivered. Without this search, an operator looking at a
+ * stuck order would not see that its message to the payment state machine is failing. The search
+ * asks only partitions that report parked messages and that the operator may read.
  */
 final class ParkedAtReceiverSearch {
   private static final int MAX_PARTITIONS = 64;
@@ -39,10 +40,10 @@ final class ParkedAtReceiverSearch {
         MachineSummary.leadersOf(cluster).stream()
             .filter(it -> it.state().messages().parked() > 0)
             .filter(
-                it ->
+                leader ->
                     request.may(
                         RequiredPermission.topic(
-                            Operation.READ, TopicName.MACHINES + it.state().type())))
+                            Operation.READ, TopicName.MACHINES + leader.state().type())))
             .toList();
     return MachineTypeClient.all(
             receivers.stream().limit(MAX_PARTITIONS).map(it -> search(request, it)))

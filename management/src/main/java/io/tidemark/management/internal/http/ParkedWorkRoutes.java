@@ -19,7 +19,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Lists, retries and discards parked work, either one item or all items with the same cause.
+ * The HTTP endpoints that list, retry and discard <em>parked work</em>: the timers, external calls
+ * and messages of state machines that have failed and are kept for a later retry. An operator can
+ * act on one item, or on all items that failed for the same cause.
  *
  * <p>A cause can have many thousands of items, so each request handles one page and returns a
  * cursor, and the dashboard or the command line repeats the request until the cursor is empty. Each
@@ -116,8 +118,9 @@ final class ParkedWorkRoutes {
                         page.parked().stream()
                             .filter(it -> !it.machineId().isEmpty())
                             .map(
-                                it ->
-                                    changeItem(operation, it.machineId(), it.work().key(), system)))
+                                item ->
+                                    changeItem(
+                                        operation, item.machineId(), item.work().key(), system)))
                     .thenApply(
                         found ->
                             Map.of(

@@ -28,8 +28,12 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Reads some records of a partition: from an offset, from a time, with a key, or the last ones.
- * Logs have no index of keys. So a search reads for a second, and says where to continue.
+ * The HTTP endpoint behind the dashboard's record browser. It returns up to 50 committed records of
+ * a partition: the latest ones, those from an offset or a time, or those with a given key.
+ *
+ * <p>A log has no index by key, so a search may have to scan the whole partition. To limit the
+ * load, each request scans for at most a second, and returns the offset from which the caller can
+ * continue.
  */
 final class RecordSearch {
   private static final int MAX_RECORDS = 50;
@@ -110,9 +114,9 @@ final class RecordSearch {
         .concat(Source.single(Optional.<ConsumerRecord<ByteBuffer, ByteBuffer>>empty()))
         .takeWithin(SCAN)
         .filter(
-            it -> {
-              next.set(it.map(record -> record.offset() + 1).orElse(end));
-              return it.isPresent() && (key == null || key.equals(it.get().key()));
+            element -> {
+              next.set(element.map(record -> record.offset() + 1).orElse(end));
+              return element.isPresent() && (key == null || key.equals(element.get().key()));
             })
         .take(MAX_RECORDS)
         .map(it -> show(it.orElseThrow()))
@@ -136,10 +140,10 @@ final class RecordSearch {
         record.headers().stream()
             .limit(MAX_HEADERS)
             .map(
-                it ->
-                    StoredValueFormatter.of(UTF_8.encode(it.key()))
+                header ->
+                    StoredValueFormatter.of(UTF_8.encode(header.key()))
                         + ": "
-                        + StoredValueFormatter.of(it.value()))
+                        + StoredValueFormatter.of(header.value()))
             .toList();
     return new DisplayedRecord(
         record.partition(),

@@ -13,7 +13,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
 
-/** The changes that the advice for problems asks for. */
+/**
+ * The HTTP endpoints for administrative changes to the cluster, such as draining a node, changing
+ * the controller quorum's voters, deleting records, or forcing an unclean election for partitions
+ * whose data is lost. They let an operator carry out the fixes that {@code tidemark status}
+ * recommends. Most check the caller's ACLs and forward a request to the active controller.
+ */
 final class RepairRoutes {
   private static final int MAX_ELECTIONS = 500;
 
@@ -43,9 +48,11 @@ final class RepairRoutes {
     return CompletableFuture.allOf(
             lost.stream()
                 .map(
-                    it ->
+                    partition ->
                         new ControllerRequest.ElectLeader(
-                            image.topicsById().get(it.topicId()).name(), it.partition(), true))
+                            image.topicsById().get(partition.topicId()).name(),
+                            partition.partition(),
+                            true))
                 .map(it -> ask(apiRequest, it).toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(

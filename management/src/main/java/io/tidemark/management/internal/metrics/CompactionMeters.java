@@ -8,7 +8,11 @@ import io.tidemark.management.internal.monitor.ClusterMonitor;
 import io.tidemark.management.internal.status.NodeReport;
 import java.util.List;
 
-/** Failed and overdue compaction of a node's replicas. */
+/**
+ * Registers Micrometer gauges for the number of this node's replicas whose log compaction has
+ * failed, and for how long compaction is overdue. Operators can alert on them, because obsolete and
+ * deleted values stay on disk until compaction succeeds.
+ */
 public final class CompactionMeters {
   private volatile long failed;
   private volatile double overdueSeconds;

@@ -8,9 +8,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Durations as counters with the tag {@code le}, the upper bound in seconds. Each count includes
- * the lower ones, as in Prometheus' histograms, so {@code histogram_quantile} works. Micrometer's
- * own histograms would record each request once more.
+ * Exports a latency histogram that Tidemark already maintains to Micrometer, as one counter per
+ * bucket. Using Micrometer's own histograms would mean recording every request a second time.
+ *
+ * <p>As in a Prometheus histogram, the counters are cumulative and their tag {@code le} is the
+ * bucket's upper bound in seconds, so {@code histogram_quantile} works on them.
  */
 final class HistogramCounters {
   /** Upper bounds as powers of 2 in nanoseconds, from 0.26 ms to 34 s. */

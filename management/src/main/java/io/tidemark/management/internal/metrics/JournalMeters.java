@@ -14,7 +14,11 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The size of a node's replicas of the journal. */
+/**
+ * Registers Micrometer gauges for the space that the replicated journal of Akka Persistence
+ * entities uses on this node: the bytes of live records, the bytes of deleted records that
+ * compaction has not yet removed, and the size of the in-memory index.
+ */
 public final class JournalMeters {
   private final Node node;
   private volatile long liveBytes;
@@ -54,7 +58,10 @@ public final class JournalMeters {
   private long sum(ToLongFunction<JournalReplicaStatus> part) {
     return node.standbys().status().stream()
         .mapToLong(
-            it -> it.state() instanceof JournalReplicaStatus status ? part.applyAsLong(status) : 0)
+            replica ->
+                replica.state() instanceof JournalReplicaStatus status
+                    ? part.applyAsLong(status)
+                    : 0)
         .sum();
   }
 

@@ -17,11 +17,16 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The lag of the groups that a node coordinates, and of the followers that it leads, and the
- * records that its own followers have truncated.
+ * Registers Micrometer meters for consumer lag and replication lag. To avoid duplicates across the
+ * cluster, a node reports only the consumer groups that it coordinates and the followers of the
+ * partitions that it leads. It also counts the records that its own replicas have truncated to
+ * match their leaders.
  */
 public final class LagMeters {
-  /** Those with the largest lag have series. Some applications make a new group at each start. */
+  /**
+   * Only the groups with the largest lag get a time series, because some applications create a new
+   * group at every start.
+   */
   private static final int MAX_GROUPS = 500;
 
   private final MultiGauge lag;

@@ -13,7 +13,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 
-/** The replicated state machines of a node. */
+/**
+ * Registers the Micrometer meters {@code tidemark.machines.*}, which describe the replicated state
+ * machines on this node: their number, their commands and timers, and their pending or failing
+ * messages and external calls. The values come from the node's periodic status report, so a scrape
+ * never waits for a state machine.
+ */
 public final class MachineMeters {
   private final MeterRegistry registry;
   private final Map<Counter, ToLongFunction<MachinesStatus>> counters = new HashMap<>();
@@ -24,20 +29,20 @@ public final class MachineMeters {
     gauge(
         "machines",
         "State machines that this node leads",
-        it -> it.leads() ? it.state().machines() : 0);
+        replica -> replica.leads() ? replica.state().machines() : 0);
     gauge("machines.in.memory", "State machines in this node's heap", it -> it.state().inMemory());
     gauge(
         "machines.timers",
         "Timers that this node leads",
-        it -> it.leads() ? it.state().timers() : 0);
+        replica -> replica.leads() ? replica.state().timers() : 0);
     gauge(
         "machines.parked",
         "Timers, external calls and messages that fail on this leader",
-        it -> it.state().parked());
+        replica -> replica.state().parked());
     gauge(
         "machines.pending",
         "Messages and external calls that this node has to complete",
-        it -> it.leads() ? it.state().pending() : 0);
+        replica -> replica.leads() ? replica.state().pending() : 0);
     Gauge.builder("tidemark.machines.pending.age", this::oldestPendingSeconds)
         .description("The age of the oldest pending message or external call")
         .baseUnit("seconds")
@@ -45,11 +50,11 @@ public final class MachineMeters {
     gauge(
         "machines.unavailable",
         "State machines that this node cannot serve",
-        it -> it.state().unavailable());
+        replica -> replica.state().unavailable());
     gauge(
         "machines.replicas.not.loaded",
         "Replicas that could not lead at once",
-        it -> it.loaded() ? 0 : 1);
+        replica -> replica.loaded() ? 0 : 1);
     counter("machines.commands", "Commands that this node has run", MachinesStatus::commands);
     counter(
         "machines.commands.failed", "Commands that have failed", MachinesStatus::failedCommands);
@@ -79,7 +84,9 @@ public final class MachineMeters {
         Counter.builder("tidemark." + name).description(description).register(registry), value);
   }
 
-  /** A replica counts from 0 again when it loads, and a counter must never fall. */
+  /**
+   * Adds only increases to the counters, because a replica's counts restart at 0 when it reloads.
+   */
   public synchronized void update(ClusterMonitor.Snapshot snapshot) {
     NodeReport own = snapshot.view().peer(snapshot.view().self()).report();
     if (own == null) {

@@ -7,7 +7,11 @@ import io.tidemark.management.internal.status.diagnosis.Problem;
 import java.util.List;
 import java.util.Locale;
 
-/** The problems in the status. Each node reports those of the whole cluster. */
+/**
+ * Registers the Micrometer gauge {@code tidemark.problems}, which counts the problems that {@code
+ * tidemark status} shows, by kind and severity, so that operators can alert on them. Every node
+ * reports the problems of the whole cluster, so the values must not be summed across nodes.
+ */
 public final class ProblemMeters {
   private volatile List<Problem> problems = List.of();
 

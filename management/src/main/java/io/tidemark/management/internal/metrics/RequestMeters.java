@@ -12,7 +12,9 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests that a node answers. Rare kinds have no metrics, to keep the number of series low.
+ * Registers Micrometer meters for the count, latency, errors and bytes of the requests that this
+ * node's broker serves, such as produce and fetch. Rare request types are omitted to keep the
+ * number of time series low.
  */
 public final class RequestMeters {
   private static final List<String> KINDS =

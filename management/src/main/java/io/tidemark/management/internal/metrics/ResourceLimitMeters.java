@@ -15,9 +15,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** Who uses a node's memory, and how near it is to the limits that do not pass by themselves. */
+/**
+ * Registers Micrometer gauges for Tidemark's heap usage on this node, by purpose and by owner (such
+ * as a topic), and for the used fraction of each capacity limit. They let an operator add capacity
+ * before a limit is reached and requests are rejected.
+ */
 public final class ResourceLimitMeters {
-  /** For each use. The smaller ones share a series. */
+  /** The owners with their own time series in each category. Smaller owners share one series. */
   private static final int MAX_OWNERS = 10;
 
   private final MemoryBudget memory;

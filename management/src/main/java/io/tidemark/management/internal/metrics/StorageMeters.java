@@ -9,7 +9,10 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.util.List;
 
-/** The storage of a node, and its disk. */
+/**
+ * Registers Micrometer meters for the disk that holds this node's logs: its size and free space,
+ * the bytes written, and the latency of flushes.
+ */
 public final class StorageMeters {
   private interface Space {
     long of(FileStore store) throws IOException;

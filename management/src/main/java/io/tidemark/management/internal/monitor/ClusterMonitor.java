@@ -32,9 +32,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Watches the cluster from one node, for its metrics and its dashboard. It asks all nodes for their
- * reports every five seconds for each thousand partitions, and more often while somebody looks.
- * Thread-safe.
+ * Provides the cluster-wide status that one node's dashboard, metrics and {@code tidemark status}
+ * show. This extension is thread-safe.
+ *
+ * <p>It collects a report from every node, combines the reports with the local metadata, and
+ * diagnoses problems. It needs no controller, so it also works during an outage. It polls every
+ * five seconds, proportionally less often above a thousand partitions, and additionally whenever
+ * the status is requested.
  */
 public final class ClusterMonitor implements Extension {
   private static final Duration INTERVAL = Duration.ofSeconds(5);
@@ -52,7 +56,7 @@ public final class ClusterMonitor implements Extension {
         }
       };
 
-  /** All that is known at one time. */
+  /** The result of one round of monitoring. */
   public record Snapshot(ClusterView view, List<GroupLag> groups, ClusterStatusReport status) {}
 
   private final Node node;
@@ -60,14 +64,14 @@ public final class ClusterMonitor implements Extension {
   private final Executor executor;
   private final UnreadRecordsProbe unread;
   private final SingleFlight<Snapshot> snapshot;
-  private final GroupLagTracker progress;
+  private final GroupLagTracker lagTracker;
   private final List<Consumer<Snapshot>> listeners = new CopyOnWriteArrayList<>();
   private final ClusterHistory history = new ClusterHistory();
   private final Map<ClusterHistory.Kind, Long> counts = new ConcurrentHashMap<>();
   private int controller = -1;
   private long seenOffset;
 
-  /** Since the last regular request. Only one run of the timer uses it at a time. */
+  /** The timer's ticks since the last periodic poll. Ticks never overlap, so no lock is needed. */
   private int intervals;
 
   private ClusterMonitor(ActorSystem<?> system) {
@@ -81,10 +85,10 @@ public final class ClusterMonitor implements Extension {
     this.replicas = new ReplicaProbe(system, node);
     this.executor = NodeReportServer.executorOf(system);
     this.unread = new UnreadRecordsProbe(node);
-    this.progress = new GroupLagTracker(stalledMs, unread::of);
-    NodeReportCollector peers = new NodeReportCollector(system);
-    node.observe(peers);
-    this.snapshot = new SingleFlight<>(FRESH, () -> peers.refresh().thenApply(this::judge));
+    this.lagTracker = new GroupLagTracker(stalledMs, unread::of);
+    NodeReportCollector collector = new NodeReportCollector(system);
+    node.observe(collector);
+    this.snapshot = new SingleFlight<>(FRESH, () -> collector.refresh().thenApply(this::diagnose));
     long process = akka.cluster.typed.Cluster.get(system).selfMember().uniqueAddress().longUid();
     var changes =
         system.systemActorOf(
@@ -156,7 +160,10 @@ public final class ClusterMonitor implements Extension {
     return counts.getOrDefault(kind, 0L);
   }
 
-  /** Records from before this process registered, and those that it reads again, are no news. */
+  /**
+   * Adds a metadata change to the history. Changes from before this process registered, or that it
+   * has already seen, are skipped so that replaying the log does not present them as new.
+   */
   private synchronized void changed(MetadataChange change, long process) {
     RegisteredBroker self = change.before().brokers().get(node.brokerId());
     if (self == null
@@ -173,14 +180,15 @@ public final class ClusterMonitor implements Extension {
     }
   }
 
-  private synchronized Snapshot judge(ClusterView view) {
+  private synchronized Snapshot diagnose(ClusterView view) {
     if (view.controller() >= 0 && view.controller() != controller) {
       controller = view.controller();
       history.add(
           new ClusterHistory.Change(ClusterHistory.Kind.CONTROLLER, controller),
           System.currentTimeMillis());
     }
-    List<GroupLag> groups = progress.update(view, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+    List<GroupLag> groups =
+        lagTracker.update(view, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
     unread.forgetOthers();
     List<GroupLag> stalled = groups.stream().filter(it -> it.stalledMs() > 0).toList();
     Snapshot made =
@@ -192,13 +200,13 @@ public final class ClusterMonitor implements Extension {
   private List<EntityFailoverEvent> failovers() {
     return node.failovers().recent().stream()
         .map(
-            it ->
+            failover ->
                 new EntityFailoverEvent(
-                    it.at().toEpochMilli(),
-                    it.brokerId(),
-                    it.silent(),
-                    it.controllerId(),
-                    it.downtime().toMillis()))
+                    failover.at().toEpochMilli(),
+                    failover.brokerId(),
+                    failover.silent(),
+                    failover.controllerId(),
+                    failover.downtime().toMillis()))
         .toList();
   }
 }

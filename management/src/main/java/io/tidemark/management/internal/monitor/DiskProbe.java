@@ -12,19 +12,27 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** Looks at a node's disk in the background. A disk that hangs blocks one thread at most. */
+/**
+ * Measures the free space and flush latency of this node's data disk for the cluster's status.
+ *
+ * <p>File system calls can hang on a failing disk, which is exactly when the status is needed. So
+ * only one measurement runs at a time, on a background thread. If it is slow, callers get the
+ * previous result, and after ten seconds the disk is reported as unresponsive.
+ */
 final class DiskProbe {
   private static final long HANGS_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long WAIT_MS = 100;
 
-  /** Flushes are averaged over so long, so that a single slow one is no problem. */
+  /**
+   * Flush latency is averaged over this window, so that one slow flush does not raise a warning.
+   */
   private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final LocalStorage storage;
   private final String directory;
-  private final SingleFlight<Disk> look;
+  private final SingleFlight<Disk> measurement;
   private volatile Disk last;
-  private volatile long lookingSince;
+  private volatile long measuringSince;
   private LatencyHistogram windowStart;
   private long windowStartedAt = System.nanoTime();
   private long flushMs;
@@ -34,18 +42,18 @@ final class DiskProbe {
     this.directory = storage.directory().path().toString();
     this.windowStart = storage.metrics().flush();
     this.last = unknown(null);
-    this.look =
+    this.measurement =
         new SingleFlight<>(
             Duration.ofSeconds(1),
             () -> {
-              lookingSince = System.nanoTime();
+              measuringSince = System.nanoTime();
               return CompletableFuture.supplyAsync(() -> last = read(), blocking);
             });
   }
 
   CompletionStage<Disk> get() {
-    CompletableFuture<Disk> answer = look.get();
-    if (!answer.isDone() && System.nanoTime() - lookingSince > HANGS_NANOS) {
+    CompletableFuture<Disk> answer = measurement.get();
+    if (!answer.isDone() && System.nanoTime() - measuringSince > HANGS_NANOS) {
       return CompletableFuture.completedFuture(unknown("does not answer"));
     }
     return answer.copy().completeOnTimeout(last, WAIT_MS, TimeUnit.MILLISECONDS);

@@ -23,7 +23,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** The last report of each node, with one request to each at a time. Thread-safe. */
+/**
+ * Asks every node for its status report, and combines the answers into the {@link ClusterView} on
+ * which the dashboard and the metrics are based. This class is thread-safe.
+ *
+ * <p>A slow or dead node must not delay the status. The collector therefore waits only 300 ms for
+ * other nodes before it uses their previous results, and keeps at most one request in flight to
+ * each.
+ */
 final class NodeReportCollector implements NodeObserver {
   /** A slower node is shown with its previous report. */
   private static final long WAIT_MS = 300;
@@ -90,7 +97,10 @@ final class NodeReportCollector implements NodeObserver {
             own.report(), (done, report) -> view(report), NodeReportServer.executorOf(system));
   }
 
-  /** A broker that was fenced and is in service again has survived the report of its end. */
+  /**
+   * Returns whether the process has exited. If the broker was fenced and has returned to service,
+   * the report of its exit was wrong.
+   */
   private boolean hasEnded(RegisteredBroker broker) {
     return ended.contains(broker.incarnation()) && !(broker.interrupted() && !broker.fenced());
   }

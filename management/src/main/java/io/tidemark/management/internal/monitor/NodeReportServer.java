@@ -29,15 +29,22 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 
-/** Sends this node's report to other nodes, in parts that fit the frames of any transport. */
+/**
+ * The actor from which other nodes fetch this node's status report for their dashboards and
+ * metrics. The static method {@code fetch} is the client side.
+ *
+ * <p>A report lists every replica on the node, and can exceed the maximum frame size of Akka's
+ * remoting. It is therefore fetched in parts of 30 kB. The actor keeps its most recent reports, so
+ * that all parts of a transfer come from the same report.
+ */
 final class NodeReportServer extends AbstractActor {
   private static final String NAME = "tidemark-reports";
   private static final int PART_BYTES = 30_000;
   private static final int KEPT_REPORTS = 16;
-  private static final Duration ANSWER = Duration.ofSeconds(3);
+  private static final Duration ASK_TIMEOUT = Duration.ofSeconds(3);
 
   /** A smaller difference of clocks cannot be distinguished from the time that the answer took. */
-  private static final long CLOCK_ERROR_MS = ANSWER.toMillis();
+  private static final long CLOCK_ERROR_MS = ASK_TIMEOUT.toMillis();
 
   /** Requests a part. From 0, it requests a new report. */
   @ControlMessage.Name("report-read")
@@ -56,7 +63,7 @@ final class NodeReportServer extends AbstractActor {
 
   private final Supplier<CompletionStage<byte[]>> source;
   private final Map<Long, byte[]> kept = new HashMap<>();
-  private long last = ThreadLocalRandom.current().nextLong();
+  private long lastReportId = ThreadLocalRandom.current().nextLong();
 
   private NodeReportServer(Supplier<CompletionStage<byte[]>> source) {
     this.source = source;
@@ -80,7 +87,7 @@ final class NodeReportServer extends AbstractActor {
   public Receive createReceive() {
     return receiveBuilder()
         .match(Read.class, this::onRead)
-        .match(ReportEncoded.class, this::onMade)
+        .match(ReportEncoded.class, this::onEncoded)
         .build();
   }
 
@@ -94,10 +101,10 @@ final class NodeReportServer extends AbstractActor {
     }
   }
 
-  private void onMade(ReportEncoded made) {
-    kept.put(++last, made.bytes());
-    kept.remove(last - KEPT_REPORTS);
-    send(last, 0);
+  private void onEncoded(ReportEncoded made) {
+    kept.put(++lastReportId, made.bytes());
+    kept.remove(lastReportId - KEPT_REPORTS);
+    send(lastReportId, 0);
   }
 
   private void send(long report, int from) {
@@ -125,7 +132,8 @@ final class NodeReportServer extends AbstractActor {
   /** Returns how far the server's clock is ahead. */
   private static CompletionStage<Long> fetch(
       ActorSelection server, long report, ByteArrayOutputStream bytes) {
-    return ForeignStages.detachInline(Patterns.ask(server, new Read(report, bytes.size()), ANSWER))
+    return ForeignStages.detachInline(
+            Patterns.ask(server, new Read(report, bytes.size()), ASK_TIMEOUT))
         .thenCompose(
             answer -> {
               Part part = (Part) answer;
@@ -153,7 +161,10 @@ final class NodeReportServer extends AbstractActor {
     }
   }
 
-  /** Reports of large clusters take milliseconds, which the data path's threads do not have. */
+  /**
+   * Returns the executor for processing reports, which can take milliseconds and must not delay
+   * replication.
+   */
   static Executor executorOf(ActorSystem<?> system) {
     return system
         .dispatchers()

@@ -30,7 +30,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** Makes this node's report when a node asks for it. It does no work in between. */
+/**
+ * Assembles this node's {@link NodeReport}, the status of its replicas, disk, consumer groups and
+ * state machines, from which any node's dashboard builds its view of the cluster. A report is built
+ * only on request, and requests that arrive close together share one report.
+ */
 public final class NodeReporter implements Extension {
   private static final Duration FRESH = Duration.ofMillis(100);
   private static final long COORDINATOR_MS = 500;
@@ -100,17 +104,24 @@ public final class NodeReporter implements Extension {
   private List<MachineReplicaReport> machines() {
     List<MachineReplicaReport> found = new ArrayList<>();
     long now = ClusterClock.get(system).now().earliestMs();
-    for (StandbyStatus it : node.standbys().status()) {
-      if (it.state() instanceof MachinesStatus state) {
+    for (StandbyStatus replica : node.standbys().status()) {
+      if (replica.state() instanceof MachinesStatus state) {
         found.add(
             new MachineReplicaReport(
-                it.partition(), it.leads(), it.loaded(), now - it.atMs(), state));
+                replica.partition(),
+                replica.leads(),
+                replica.loaded(),
+                now - replica.atMs(),
+                state));
       }
     }
     return found;
   }
 
-  /** A coordinator answers when its log is committed. While it cannot, its last answer counts. */
+  /**
+   * Lists the consumer groups that this node coordinates. A coordinator answers only once its log
+   * is committed, so its previous answer is used while replication is stalled.
+   */
   private CompletionStage<List<ListedGroup>> groups() {
     MetadataImage image = node.broker().image();
     List<Integer> led =

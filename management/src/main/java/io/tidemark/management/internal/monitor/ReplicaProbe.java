@@ -18,7 +18,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Asks the replicas of one partition for the details that the nodes' regular reports leave out. */
+/**
+ * Asks the replicas of one partition for their leader epochs, truncations and follower progress
+ * when an operator inspects that partition. These details would be too large to include for every
+ * partition in the nodes' periodic status reports.
+ */
 final class ReplicaProbe {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 

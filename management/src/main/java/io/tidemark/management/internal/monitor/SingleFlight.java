@@ -5,7 +5,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** Work whose result all callers share while it runs, and for a short time after its start. */
+/**
+ * Lets concurrent callers share one execution of an asynchronous operation, so that many dashboard
+ * requests do not multiply the cost of monitoring. A new execution starts only when the previous
+ * one has completed and a minimum interval has passed since it started. This class is thread-safe.
+ */
 final class SingleFlight<T> {
   private final long freshNanos;
   private final Supplier<CompletionStage<T>> work;

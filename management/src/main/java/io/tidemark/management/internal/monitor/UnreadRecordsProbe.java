@@ -16,7 +16,14 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Finds out in the background whether a range of offsets has a record for consumers. */
+/**
+ * Checks whether a consumer group that appears to be stuck really has records left to read.
+ *
+ * <p>The offsets between a group's committed offset and the high watermark may hold only
+ * transaction markers, aborted records or gaps left by compaction. The group's lag then never
+ * reaches zero although nothing is wrong. To avoid a false alarm, this class reads the range in the
+ * background and caches the answer.
+ */
 final class UnreadRecordsProbe {
   private static final int MAX_WAITING = 1_000;
   private static final int PARALLELISM = 2;
@@ -54,7 +61,7 @@ final class UnreadRecordsProbe {
     asked.clear();
   }
 
-  /** A range that cannot be read stops its consumers, too. */
+  /** An unreadable range counts as containing records, because it blocks the consumers too. */
   private CompletionStage<Range> scanRange(Range range) {
     return node.client()
         .reader(range.topic(), range.partition(), IsolationLevel.READ_COMMITTED)

@@ -9,12 +9,16 @@ import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
- * Counts of brokers and partitions in the metadata.
+ * The basic health figures of a cluster, such as the numbers of offline and under-replicated
+ * partitions, for the status and the metrics. They are computed from this node's copy of the
+ * metadata, without contacting other nodes.
  *
- * @param fenced brokers that are down; drained ones count neither here nor in {@code brokers}
- * @param offline partitions without a leader
- * @param underReplicated partitions with a replica that is not in sync
- * @param underMinIsr partitions that reject writes with {@code acks = all}; offline ones count, too
+ * @param fenced the brokers that the controller considers down. A stopped broker that is not meant
+ *     to hold replicas counts neither here nor in {@code brokers}
+ * @param offline the partitions without a leader
+ * @param underReplicated the partitions with a replica that is not in sync
+ * @param underMinIsr the partitions that reject writes with {@code acks = all}, including offline
+ *     ones
  */
 public record ClusterHealth(
     long brokers,
@@ -83,10 +87,10 @@ public record ClusterHealth(
         || assigned.stream()
             .map(image::partition)
             .allMatch(
-                it ->
-                    it.isr().contains(broker)
-                        || it.adding().contains(broker)
-                        || it.leader() == PartitionState.NO_LEADER);
+                partition ->
+                    partition.isr().contains(broker)
+                        || partition.adding().contains(broker)
+                        || partition.leader() == PartitionState.NO_LEADER);
   }
 
   public static long replicasOn(int broker, MetadataImage image) {

@@ -15,8 +15,13 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
- * Turns changes of the metadata into sentences. Equal changes of many partitions become one
- * sentence. A pure core.
+ * Keeps the list of recent cluster events that the dashboard shows, such as leader elections, ISR
+ * changes and node failures.
+ *
+ * <p>It derives the events by comparing successive versions of the metadata, and keeps a limited
+ * number in memory. One node failure can affect thousands of partitions, so similar changes within
+ * three seconds are merged into one line, such as "Node 2 became the leader of 300 partitions".
+ * This class is not thread-safe.
  */
 public final class ClusterHistory {
   private static final int MAX_EVENTS = 100;
@@ -176,7 +181,10 @@ public final class ClusterHistory {
     entries.add(new Entry(timeMs, change, 1));
   }
 
-  /** These events, the nodes' notices and the fail-overs: newest first, on this node's clock. */
+  /**
+   * Merges this history with the nodes' notable log messages and the entity failovers. The result
+   * is sorted newest first, with times converted to this node's clock.
+   */
   public List<ClusterHistoryEvent> events(ClusterView view, List<EntityFailoverEvent> failovers) {
     List<ClusterHistoryEvent> all = new ArrayList<>();
     for (Entry entry : entries) {
@@ -209,10 +217,10 @@ public final class ClusterHistory {
   private static Stream<ClusterHistoryEvent> noticesOf(NodeObservation peer) {
     return peer.report().broker().notices().stream()
         .map(
-            it ->
+            notice ->
                 new ClusterHistoryEvent(
-                    it.timeMs() - peer.clockAheadMs(),
-                    it.error() ? Severity.WARNING : Severity.INFO,
-                    factOf(it.message())));
+                    notice.timeMs() - peer.clockAheadMs(),
+                    notice.error() ? Severity.WARNING : Severity.INFO,
+                    factOf(notice.message())));
   }
 }

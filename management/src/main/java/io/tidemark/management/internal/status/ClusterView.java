@@ -11,10 +11,13 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The cluster as one node sees it: its metadata, and the last report of each node.
+ * Everything that one node knows about the cluster at one moment: its copy of the controller's
+ * metadata, and the latest status report from each node. The dashboard's tables and the diagnosis
+ * of problems are computed from this value, so they need no I/O.
  *
- * @param controller −1 for none
- * @param wallClockMs ms since the epoch
+ * @param self the ID of the observing node
+ * @param controller the ID of the active controller, or -1 if none is known
+ * @param wallClockMs the time of the view, in milliseconds since the epoch
  */
 public record ClusterView(
     int self,
@@ -65,7 +68,10 @@ public record ClusterView(
         .toList();
   }
 
-  /** Whether the node has no replicas and no vote, and gets none. */
+  /**
+   * Returns whether the node can be stopped without effect, because it is not a voter, holds no
+   * replicas and will not be assigned any.
+   */
   public boolean mayStop(int id) {
     return ClusterHealth.isSpare(id, image) && voters.stream().noneMatch(it -> it.id() == id);
   }

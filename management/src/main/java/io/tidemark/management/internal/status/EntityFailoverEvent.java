@@ -1,11 +1,13 @@
 package io.tidemark.management.internal.status;
 
 /**
- * A fail-over of a node's sharded entities and singletons.
+ * Records, for the dashboard and {@code tidemark status}, that a node has failed and its sharded
+ * entities and singletons were moved to other nodes.
  *
- * @param silent whether its session timed out; otherwise its process ended
- * @param controller the node that decided; −1 when unknown
- * @param downtimeMs from the failure until other nodes could start the entities
+ * @param silent true if the node stopped responding, and false if its process is known to have
+ *     exited
+ * @param controller the ID of the active controller at that time, or -1 if unknown
+ * @param downtimeMs the time from the failure until other nodes could start the entities
  */
 public record EntityFailoverEvent(
     long timeMs, int node, boolean silent, int controller, long downtimeMs) {

@@ -3,11 +3,13 @@ package io.tidemark.management.internal.status;
 import java.util.List;
 
 /**
- * The progress of a consumer group.
+ * How far a consumer group is behind, in total and in each partition, as the dashboard and the
+ * metrics show it.
  *
- * @param lag records that it has not committed, in all partitions
- * @param stalledMs the longest time for which one of its partitions has had lag and no commit; 0
- *     below the limit of the settings
+ * @param lag the distance between the committed offsets and the high watermarks, summed over all
+ *     partitions
+ * @param stalledMs the longest time for which a partition has had unread records but no commit, or
+ *     0 while that is below {@code tidemark.management.group-stalled-after}
  */
 public record GroupLag(
     String id,

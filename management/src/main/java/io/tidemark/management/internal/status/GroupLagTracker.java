@@ -13,14 +13,24 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Computes the lag of groups, and remembers since when each has not moved. A pure core. */
+/**
+ * Computes the lag of each consumer group, and detects groups that have stopped making progress.
+ *
+ * <p>Lag alone does not distinguish a busy consumer from a stuck one, so this class remembers how
+ * long each committed offset has stayed unchanged. Before it reports a group as stalled, it checks
+ * that the remaining offsets contain real records, and not only transaction markers or gaps left by
+ * compaction.
+ */
 public final class GroupLagTracker {
   private record Key(String group, PartitionId partition) {}
 
   /** Offsets of a partition that a group has not committed; {@code until} is exclusive. */
   public record Range(String topic, int partition, long from, long until) {}
 
-  /** No consumer commits markers, aborted records, and offsets that compaction has removed. */
+  /**
+   * What a range of offsets holds for a consumer. Transaction markers, aborted records and gaps
+   * left by compaction count as nothing.
+   */
   public enum Content {
     UNKNOWN,
     RECORDS,
@@ -42,7 +52,7 @@ public final class GroupLagTracker {
   private final long stalledAfterMs;
   private final Function<Range, Content> contents;
 
-  private Map<Key, LastProgress> marks = new HashMap<>();
+  private Map<Key, LastProgress> lastProgress = new HashMap<>();
 
   /**
    * @param contents is only asked about groups that do not move
@@ -58,8 +68,8 @@ public final class GroupLagTracker {
    * @param nowMs a monotonic time
    */
   public List<GroupLag> update(ClusterView view, long nowMs) {
-    Map<Key, LastProgress> before = marks;
-    marks = new HashMap<>();
+    Map<Key, LastProgress> before = lastProgress;
+    lastProgress = new HashMap<>();
     Map<String, GroupLag> groups = new TreeMap<>();
     view.peers()
         .forEach(
@@ -105,19 +115,19 @@ public final class GroupLagTracker {
           long unread = isSame ? last.unread() : offset;
           // A group with members keeps the offsets of topics that it no longer reads.
           boolean isRead = readers.isEmpty() || readers.containsKey(partition);
-          boolean stands = isSame && last.lags() && isRead && lagOf(unread, log) > 0;
-          long standsMs = stands ? nowMs - last.sinceMs() : 0;
+          boolean isStuck = isSame && last.lags() && isRead && lagOf(unread, log) > 0;
+          long stuckMs = isStuck ? nowMs - last.sinceMs() : 0;
           Content content =
-              standsMs > checkAfterMs(view, partition)
+              stuckMs > checkAfterMs(view, partition)
                   ? contents.apply(
                       new Range(
                           view.topicOf(partition), partition.partition(), unread, last.until()))
                   : Content.UNKNOWN;
           unread = content == Content.NOTHING ? Math.max(unread, last.until()) : unread;
           long lag = lagOf(unread, log);
-          marks.put(
+          lastProgress.put(
               key,
-              stands && (content == Content.UNKNOWN || content == Content.RECORDS)
+              isStuck && (content == Content.UNKNOWN || content == Content.RECORDS)
                   ? last
                   : new LastProgress(
                       offset, unread, isRead && lag > 0, nowMs, log.highWatermark()));
@@ -129,7 +139,7 @@ public final class GroupLagTracker {
                   committed,
                   log.highWatermark(),
                   lag,
-                  content == Content.RECORDS && standsMs > stalledAfterMs ? standsMs : 0));
+                  content == Content.RECORDS && stuckMs > stalledAfterMs ? stuckMs : 0));
         });
     positions.sort(Comparator.comparing(Position::topic).thenComparingInt(Position::partition));
     return positions;

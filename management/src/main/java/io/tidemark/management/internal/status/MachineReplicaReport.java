@@ -4,10 +4,13 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.machine.internal.core.MachinesStatus;
 
 /**
- * A node's replica of one partition of a type of state machine.
+ * The part of a node's status report that describes its replica of one partition of a state machine
+ * type. The dashboard and the metrics aggregate these reports.
  *
- * @param loaded whether it could lead at once
- * @param silentMs for how long its thread has not reported
+ * @param loaded whether the replica has loaded its state from the log, so that it could take over
+ *     as leader immediately
+ * @param silentMs the time since the replica's thread last updated its status; a large value
+ *     suggests a blocked handler
  */
 public record MachineReplicaReport(
     PartitionId partition, boolean leads, boolean loaded, long silentMs, MachinesStatus state) {}

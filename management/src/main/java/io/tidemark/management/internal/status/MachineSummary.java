@@ -10,13 +10,16 @@ import java.util.Map;
 import java.util.function.ToLongFunction;
 
 /**
- * One type of state machine in the whole cluster. Machines and timers are those that the leaders
- * report.
+ * The cluster-wide totals for one state machine type, as shown by the dashboard and {@code tidemark
+ * status}. State machines and their work are counted only on partition leaders, so that replication
+ * does not multiply the numbers.
  *
- * @param pending messages and calls
- * @param parked timers, calls and messages that fail
- * @param led partitions whose leader runs commands
- * @param loaded replicas that could lead at once
+ * @param pending the messages and external calls that have not completed yet
+ * @param parked the timers, external calls and messages that have failed and are kept for a later
+ *     retry
+ * @param led the partitions whose leader is serving commands
+ * @param loaded the replicas that have loaded their state, and could take over as leader
+ *     immediately
  */
 public record MachineSummary(
     String type,

@@ -6,11 +6,13 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * This node's latest information from a node, which may be itself.
+ * The outcome of asking one node for its status report: either the report, or the reason why there
+ * is none. The status uses it to distinguish a node that has exited from one that is unreachable or
+ * has not answered yet.
  *
  * @param report null unless the node has answered
- * @param replicas those of the report, by partition
- * @param clockAheadMs its clock minus this node's
+ * @param replicas the report's replicas, indexed by partition
+ * @param clockAheadMs how far that node's clock is ahead of the local clock
  */
 public record NodeObservation(
     Contact contact,

@@ -9,12 +9,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a node knows about itself.
+ * The status that a node reports about itself for the dashboard and the metrics. It contains what
+ * the controller's metadata does not, such as replica offsets, disk space and failing background
+ * tasks.
  *
- * @param groups those that it coordinates
- * @param silent the nodes that do not answer it
- * @param loaded the partitions of machines and of the journal that it could lead at once
- * @param hasOutdatedVoters whether its settings name no other active node
+ * @param groups the consumer groups that the node coordinates
+ * @param silent the IDs of the nodes that do not answer this node's requests for reports
+ * @param loaded the state machine and journal partitions whose state the node has loaded, so that
+ *     it could lead them immediately
+ * @param hasOutdatedVoters whether its {@code tidemark.controller.voters} names no other active
+ *     node
  */
 public record NodeReport(
     long uptimeMs,

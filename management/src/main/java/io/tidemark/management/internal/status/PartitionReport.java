@@ -10,7 +10,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Everything that the dashboard and the command line need to draw one partition.
+ * The detailed replication state of one partition, which the dashboard and the command line show
+ * when an operator inspects it. It combines the leader and ISR from the metadata with each
+ * replica's offsets and leader epochs, which reveals where a replica lags or has diverged.
  *
  * @param leader −1 for none
  * @param events recent elections, ISR changes and truncations, newest first
@@ -68,8 +70,10 @@ public record PartitionReport(
       Described log =
           answers.getOrDefault(replica.node(), Described.offline(id, replica.node(), null));
       replicas.add(replicaOf(replica, log, leader));
-      for (ReplicationDetails.Truncation it : log.details().truncations()) {
-        events.add(new ClusterHistoryEvent(nowMs - it.ageMs(), Severity.WARNING, it.description()));
+      for (ReplicationDetails.Truncation truncation : log.details().truncations()) {
+        events.add(
+            new ClusterHistoryEvent(
+                nowMs - truncation.ageMs(), Severity.WARNING, truncation.description()));
       }
     }
     events.sort(Comparator.comparingLong(ClusterHistoryEvent::timeMs).reversed());

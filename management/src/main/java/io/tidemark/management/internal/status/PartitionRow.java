@@ -12,7 +12,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * A partition in the dashboard's table. Unknown offsets are −1.
+ * One row of the dashboard's partition table, with the partition's leader and the offsets and ISR
+ * membership of each replica. Offsets are -1 if the replica's node has not reported them.
  *
  * @param leader −1 for none
  */

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Numbers as parts of sentences. */
+/**
+ * Formats counts, lists of nodes and durations for the English messages in the cluster's status,
+ * for example "3,000 partitions" or "nodes 1, 2 and 3".
+ */
 public final class QuantityFormatter {
   private QuantityFormatter() {}
 

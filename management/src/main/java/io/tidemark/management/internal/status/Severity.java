@@ -1,6 +1,9 @@
 package io.tidemark.management.internal.status;
 
-/** How bad a problem or an event is. A cluster with nothing worse than INFO is healthy. */
+/**
+ * How urgently a problem or an event in the cluster's status needs an operator's attention.
+ * Problems of severity {@code INFO} do not make the cluster unhealthy.
+ */
 public enum Severity {
   INFO,
   WARNING,

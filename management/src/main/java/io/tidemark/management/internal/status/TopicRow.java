@@ -10,13 +10,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A topic in the dashboard's table.
+ * One row of the dashboard's topic table, with the topic's size and configuration.
  *
- * @param replicas the most that one of its partitions has, without those that a move adds
- * @param bytes of one replica of each partition on the nodes' disks; −1 if a partition has no
- *     replica that answers
- * @param offsets between the start and the high watermark of each partition; −1 like the bytes
- * @param settings null for a caller who may not see them
+ * @param replicas the highest replica count of any partition, without replicas that a reassignment
+ *     is adding
+ * @param bytes the size on disk, counting one replica per partition, or -1 if no replica of some
+ *     partition has reported
+ * @param offsets the distance from the start offset to the high watermark, summed over all
+ *     partitions, or -1 if unknown
+ * @param settings null if the caller may not see the topic's configuration
  */
 public record TopicRow(
     String name,

@@ -9,7 +9,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Blocking waits that end with the actor system, whose stages may then never complete. */
+/**
+ * Blocks a thread of the journal migration until a {@code CompletionStage} completes. Unlike {@code
+ * join()}, it fails when the actor system terminates, because the stage might then never complete
+ * and the migration would hang.
+ */
 final class BlockingAwait {
   private BlockingAwait() {}
 

@@ -3,7 +3,10 @@ package io.tidemark.migration.internal.journal;
 import io.tidemark.cluster.internal.journal.StoredEvent;
 import java.util.List;
 
-/** An event with its persistence ID. */
+/**
+ * A serialized event together with its entity's persistence ID, as a journal migration reads it
+ * from the source and writes it to the target.
+ */
 public record EntityEvent(String id, StoredEvent event) {
   public long number() {
     return event.sequenceNr();

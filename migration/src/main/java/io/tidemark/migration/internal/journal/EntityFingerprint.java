@@ -5,13 +5,15 @@ import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
 import java.util.Optional;
 
 /**
- * A summary of an entity in one journal. It changes with each write and each deletion.
+ * A small summary of an entity's stored data that changes with each write or deletion. A journal
+ * migration compares it with an earlier fingerprint to find the entities that must be copied again,
+ * without reading their events.
  *
- * @param highest its highest sequence number
- * @param events how many are not deleted, or {@link #UNKNOWN}
- * @param hash of whatever else shows a change
- * @param marks a hash of its latest snapshot and its durable state; {@link #UNKNOWN} in a journal
- *     where no deletion brings an earlier version back
+ * @param highest the highest sequence number
+ * @param events the number of undeleted events, or {@link #UNKNOWN}
+ * @param hash a hash of other signs of change, such as the database's row versions
+ * @param marks a hash that identifies the latest snapshot and the durable state, or {@link
+ *     #UNKNOWN} if a deletion can never restore an earlier fingerprint in this journal
  */
 public record EntityFingerprint(long highest, long events, long hash, long marks) {
   public static final long UNKNOWN = -1;
@@ -27,7 +29,10 @@ public record EntityFingerprint(long highest, long events, long hash, long marks
     return new EntityFingerprint(highest, events, mix(hash) + stamp, marks);
   }
 
-  /** Returns false for a snapshot or a state that came later, and may go again unnoticed. */
+  /**
+   * Returns whether the fingerprint describes this snapshot and state. One that was written later
+   * could be deleted again without the next fingerprint showing any change.
+   */
   public boolean has(Optional<Snapshot> snapshot, Optional<State> state) {
     EntityFingerprint found =
         snapshot.map(it -> NONE.with(it.sequenceNr(), it.timestamp())).orElse(NONE);

@@ -16,8 +16,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
 /**
- * Which events of a journal have some tags. A replay does not return them. It does not change after
- * it is read.
+ * Records which events carry which tags, for migrating a journal that is accessible only through
+ * Akka's plugin API.
+ *
+ * <p>A replay does not return tags, so the copy would lose them. This index is built by running
+ * {@code currentEventsByTag} for each tag that the user has named, and does not change afterwards.
  */
 public final class EventTagIndex {
   /** The sequence numbers, by entity and tag. */

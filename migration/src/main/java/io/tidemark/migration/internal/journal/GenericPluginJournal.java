@@ -24,8 +24,11 @@ import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * Any other journal, through Akka's API alone. It has only the entities and the tags that the user
- * names, and no durable states.
+ * Lets a journal migration read or write a journal whose storage format it does not know, such as
+ * Cassandra's, by using only Akka Persistence's plugin API.
+ *
+ * <p>That API cannot reliably list all entities or an event's tags, so only the persistence IDs and
+ * tags that the user names are covered. Durable state is not supported.
  */
 public final class GenericPluginJournal implements StoredJournal {
   private static final int PAGE_EVENTS = 2_000;
@@ -120,9 +123,9 @@ public final class GenericPluginJournal implements StoredJournal {
         });
   }
 
-  private EntityEvent stored(String id, PersistentRepr it) {
-    Set<String> all = new TreeSet<>(tags.of(id, it.sequenceNr()));
-    Object event = it.payload();
+  private EntityEvent stored(String id, PersistentRepr replayed) {
+    Set<String> all = new TreeSet<>(tags.of(id, replayed.sequenceNr()));
+    Object event = replayed.payload();
     if (event instanceof Tagged tagged) {
       event = tagged.payload();
       all.addAll(CollectionConverters.asJava(tagged.tags()));
@@ -130,13 +133,13 @@ public final class GenericPluginJournal implements StoredJournal {
     return new EntityEvent(
         id,
         new StoredEvent(
-            it.sequenceNr(),
-            it.timestamp(),
-            it.writerUuid(),
-            it.manifest(),
+            replayed.sequenceNr(),
+            replayed.timestamp(),
+            replayed.writerUuid(),
+            replayed.manifest(),
             List.copyOf(all),
             payloads.write(id, event),
-            metadata(id, it.metadata())));
+            metadata(id, replayed.metadata())));
   }
 
   private Optional<SerializedPayload> metadata(String id, Option<Object> value) {
@@ -153,12 +156,12 @@ public final class GenericPluginJournal implements StoredJournal {
     return plugins
         .latestSnapshot(id)
         .map(
-            it ->
+            selected ->
                 new Snapshot(
-                    it.metadata().sequenceNr(),
-                    it.metadata().timestamp(),
-                    payloads.write(id, it.snapshot()),
-                    metadata(id, it.metadata().metadata())));
+                    selected.metadata().sequenceNr(),
+                    selected.metadata().timestamp(),
+                    payloads.write(id, selected.snapshot()),
+                    metadata(id, selected.metadata().metadata())));
   }
 
   @Override
@@ -174,25 +177,25 @@ public final class GenericPluginJournal implements StoredJournal {
   @Override
   public void append(List<EntityEvent> events, Map<String, Long> highest) {
     for (EntityEvent one : events) {
-      StoredEvent it = one.event();
-      Object event = payloads.read(one.id(), it.payload());
+      StoredEvent stored = one.event();
+      Object event = payloads.read(one.id(), stored.payload());
       plugins.write(
           new PersistentImpl(
-              it.tags().isEmpty() ? event : new Tagged(event, Set.copyOf(it.tags())),
-              it.sequenceNr(),
+              stored.tags().isEmpty() ? event : new Tagged(event, Set.copyOf(stored.tags())),
+              stored.sequenceNr(),
               one.id(),
-              it.adapterManifest(),
+              stored.adapterManifest(),
               false,
               ActorRef.noSender(),
-              it.writer(),
-              it.timestamp(),
-              payloads.readMetadata(one.id(), it.metadata())));
+              stored.writer(),
+              stored.timestamp(),
+              payloads.readMetadata(one.id(), stored.metadata())));
     }
   }
 
   /**
-   * The API raises a number only with an event. This one has no tag, and the check proves that it
-   * is deleted.
+   * Akka's API can raise the highest sequence number only by writing an event, so this method may
+   * write an untagged placeholder first. The verification later confirms that it was deleted.
    */
   @Override
   public void deleteTo(String id, long number) {
@@ -203,11 +206,14 @@ public final class GenericPluginJournal implements StoredJournal {
   }
 
   @Override
-  public void save(String id, Snapshot it) {
+  public void save(String id, Snapshot snapshot) {
     plugins.save(
         new SnapshotMetadata(
-            id, it.sequenceNr(), it.timestamp(), payloads.readMetadata(id, it.metadata())),
-        payloads.read(id, it.state()));
+            id,
+            snapshot.sequenceNr(),
+            snapshot.timestamp(),
+            payloads.readMetadata(id, snapshot.metadata())),
+        payloads.read(id, snapshot.state()));
   }
 
   @Override

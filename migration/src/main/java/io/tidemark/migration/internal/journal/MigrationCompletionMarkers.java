@@ -18,34 +18,39 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Each partition's note that a migration from one source has finished. From then on, a difference
- * may be the application's work: its snapshots, deletions and purges name no writer.
+ * Writes and reads the marker records that say, in each partition of a Tidemark journal, that a
+ * migration from a particular source journal has finished.
+ *
+ * <p>Until then, the migration may overwrite whatever differs from the source. Afterwards, a
+ * difference may be the application's newer work, and snapshots, deletions and purges (erasures of
+ * entities) do not record who made them. The markers keep an accidental second run from undoing
+ * that work or bringing erased entities back.
  */
 record MigrationCompletionMarkers(
     ActorSystem<?> system, MigrationJournalPartitions streams, int origin) {
-  // The numbers of the note's stream.
+  // A marker's sequence number says whether the migration covered some entities or all.
   private static final long SOME_ENTITIES = 1;
   private static final long ALL_ENTITIES = 2;
 
   void add(boolean hasAllEntities) {
     long number = hasAllEntities ? ALL_ENTITIES : SOME_ENTITIES;
-    var note = List.of(new Entry(number, Entry.KEEP_NONE, ByteBuffer.allocate(0)));
-    // A second note would hide the purges before it.
+    var marker = List.of(new Entry(number, Entry.KEEP_NONE, ByteBuffer.allocate(0)));
+    // Do not repeat a marker, because only purges after the latest marker are detected.
     partitions()
-        .filter(it -> noteIn(it).number() < number)
+        .filter(it -> markerIn(it).number() < number)
         .forEach(
-            it ->
+            partition ->
                 BlockingAwait.await(
-                    system, streams.run(it, new Append(key(), ANY, ANY, ANY, note))));
+                    system, streams.run(partition, new Append(key(), ANY, ANY, ANY, marker))));
   }
 
   boolean movedAllBefore(int partition, long offset) {
-    StreamHead note = noteIn(partition);
-    return note.number() == ALL_ENTITIES && note.offset() < offset;
+    StreamHead marker = markerIn(partition);
+    return marker.number() == ALL_ENTITIES && marker.offset() < offset;
   }
 
   boolean isEmpty() {
-    return partitions().allMatch(it -> noteIn(it).offset() < 0);
+    return partitions().allMatch(it -> markerIn(it).offset() < 0);
   }
 
   /** Returns whether all entities have moved, or one of these was purged after some had. */
@@ -54,23 +59,23 @@ record MigrationCompletionMarkers(
   }
 
   private boolean forbidCopyOf(List<String> ids, int partition) {
-    StreamHead note = noteIn(partition);
-    if (note.number() != SOME_ENTITIES) {
-      return note.number() == ALL_ENTITIES;
+    StreamHead marker = markerIn(partition);
+    if (marker.number() != SOME_ENTITIES) {
+      return marker.number() == ALL_ENTITIES;
     }
-    return scan(partition, ScanRequest.check(LogPosition.START)).lastPurge() > note.offset()
+    return scan(partition, ScanRequest.check(LogPosition.START)).lastPurge() > marker.offset()
         && ids.stream()
             .flatMap(id -> Stream.of(StreamId.Kind.values()).map(it -> it.of(id)))
             .filter(it -> streams.journal().partitionOf(it) == partition)
             .flatMap(it -> scan(partition, ScanRequest.lastPurgeOf(it)).entries().stream())
-            .anyMatch(purge -> purge.offset() > note.offset());
+            .anyMatch(purge -> purge.offset() > marker.offset());
   }
 
   private ScanPage scan(int partition, ScanRequest scan) {
     return BlockingAwait.await(system, streams.scan(SessionRequest.Kind.READ, partition, scan));
   }
 
-  private StreamHead noteIn(int partition) {
+  private StreamHead markerIn(int partition) {
     return BlockingAwait.await(system, streams.head(partition, key()));
   }
 

@@ -4,7 +4,11 @@ import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 
-/** The errors of a migration. */
+/**
+ * Creates the exceptions of a journal migration, and tells apart two kinds: wrong settings, which
+ * the user must correct, and differences in one entity, which may only mean that the application
+ * wrote to it during the copy.
+ */
 public final class MigrationErrors {
   private MigrationErrors() {}
 

@@ -41,9 +41,15 @@ import java.util.function.Function;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.OptionConverters;
 
-/** Any plugins of Akka, through the messages that persistent actors send. Its calls block. */
+/**
+ * A blocking client for any Akka Persistence journal, snapshot store and durable state store. It
+ * sends the plugins the same requests that a persistent actor would.
+ *
+ * <p>A journal migration uses it to see exactly what an entity would recover, without starting the
+ * entity, and to copy data to or from journals whose storage format it does not know.
+ */
 public final class PersistencePluginClient {
-  /** For each reply: a long replay may take longer. */
+  /** The timeout between two replies. A whole replay may take longer. */
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private final ActorSystem<?> system;
@@ -51,7 +57,7 @@ public final class PersistencePluginClient {
   private final String snapshotStoreId;
   private final String stateStoreId;
 
-  /** The ID of a store that the journal lacks is null. */
+  /** Takes the plugin IDs, with null for a store that this journal does not have. */
   public PersistencePluginClient(
       ActorSystem<?> system, String journalId, String snapshotStoreId, String stateStoreId) {
     this.system = system;
@@ -124,7 +130,8 @@ public final class PersistencePluginClient {
   }
 
   public GetObjectResult<?> state(String id) {
-    // A closed journal refuses the plugin's own call, which is a recovery.
+    // The plugin's getObject counts as a recovery, which Tidemark's journal rejects while a
+    // migration has closed it. Read the state directly instead.
     if (system
         .settings()
         .config()
@@ -159,16 +166,16 @@ public final class PersistencePluginClient {
       String id,
       ActorRef plugin,
       Function<ActorRef, Object> request,
-      Class<T> last,
+      Class<T> finalReplyType,
       Consumer<PersistentRepr> receiver) {
     CompletableFuture<Object> result = new CompletableFuture<>();
     ActorRef replies =
         ((ExtendedActorSystem) system.classicSystem())
             .systemActorOf(
-                Props.create(Replies.class, () -> new Replies(result, last, receiver)),
+                Props.create(Replies.class, () -> new Replies(result, finalReplyType, receiver)),
                 JournalPlugin.MIGRATION + UUID.randomUUID());
     plugin.tell(request.apply(replies), replies);
-    return last.cast(await(id, plugin.path().name(), result));
+    return finalReplyType.cast(await(id, plugin.path().name(), result));
   }
 
   private <T> T await(String id, String plugin, CompletableFuture<T> result) {
@@ -185,12 +192,15 @@ public final class PersistencePluginClient {
 
   private static final class Replies extends AbstractActor {
     private final CompletableFuture<Object> result;
-    private final Class<?> last;
+    private final Class<?> finalReplyType;
     private final Consumer<PersistentRepr> receiver;
 
-    Replies(CompletableFuture<Object> result, Class<?> last, Consumer<PersistentRepr> receiver) {
+    Replies(
+        CompletableFuture<Object> result,
+        Class<?> finalReplyType,
+        Consumer<PersistentRepr> receiver) {
       this.result = result;
-      this.last = last;
+      this.finalReplyType = finalReplyType;
       this.receiver = receiver;
       getContext().setReceiveTimeout(TIMEOUT);
     }
@@ -203,7 +213,7 @@ public final class PersistencePluginClient {
     private void take(Object reply) {
       if (reply instanceof JournalProtocol.ReplayedMessage it) {
         receiver.accept(it.persistent());
-      } else if (last.isInstance(reply)) {
+      } else if (finalReplyType.isInstance(reply)) {
         result.complete(reply);
       } else if (reply instanceof JournalProtocol.ReplayMessagesFailure it) {
         result.completeExceptionally(it.cause());

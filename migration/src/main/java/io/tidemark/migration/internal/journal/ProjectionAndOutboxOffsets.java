@@ -20,7 +20,13 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Finds the outboxes and the projections in the replicated journal, and whether they are behind.
+ * Determines whether the projections and outboxes of a Tidemark journal have processed all their
+ * events, before the application migrates to another journal.
+ *
+ * <p>Their offsets mean nothing in the new journal, so any unprocessed event would be skipped.
+ * While the migration scans the journal's topic, this class collects the projections, the outboxes
+ * and the position of each entity's last event. It then compares those positions with the stored
+ * offsets.
  */
 public final class ProjectionAndOutboxOffsets {
   private static final String OUTBOX = JournalState.HOLDS + GroupRequestRules.OUTBOX_PREFIX;
@@ -62,7 +68,7 @@ public final class ProjectionAndOutboxOffsets {
     }
   }
 
-  /** Whether each one has handled all its events, by name. */
+  /** Returns, by name, whether each projection and outbox has processed all its events. */
   Map<String, Boolean> areAtEnd(
       Predicate<String> isCopied, Function<String, GroupDescription> groups) {
     lastEvents.keySet().removeIf(it -> !isCopied.test(it.persistenceId()));
@@ -74,15 +80,19 @@ public final class ProjectionAndOutboxOffsets {
               name,
               lastEvents.entrySet().stream()
                   .filter(
-                      it ->
+                      lastEvent ->
                           state
                               .tag()
-                              .equals(JournalStores.PROJECTION_PREFIX + it.getKey().entityType()))
+                              .equals(
+                                  JournalStores.PROJECTION_PREFIX
+                                      + lastEvent.getKey().entityType()))
                   .allMatch(
-                      it -> position.isAfter(it.getValue().partition(), it.getValue().offset())));
+                      lastEvent ->
+                          position.isAfter(
+                              lastEvent.getValue().partition(), lastEvent.getValue().offset())));
         });
     for (String key : outboxes) {
-      // An outbox also commits its way past the events of other types.
+      // An outbox's offset also advances past other entity types, so no filter by type is needed.
       Map<Integer, Long> next = new HashMap<>();
       groups
           .apply(key.substring(JournalState.HOLDS.length()))

@@ -8,7 +8,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Reads a result piece by piece. */
+/**
+ * A blocking iterator over a query result that may be too large for the heap, such as all events of
+ * a journal that is being migrated. It must be closed, because it can hold a database connection.
+ */
 public interface ResultCursor<T> extends AutoCloseable {
   /** Returns null at the end, and from then on. */
   T next();
@@ -19,8 +22,8 @@ public interface ResultCursor<T> extends AutoCloseable {
   /** Reads the rest, and closes the cursor. */
   default void forEach(Consumer<T> action) {
     try {
-      for (T it = next(); it != null; it = next()) {
-        action.accept(it);
+      for (T element = next(); element != null; element = next()) {
+        action.accept(element);
       }
     } finally {
       close();
@@ -33,7 +36,7 @@ public interface ResultCursor<T> extends AutoCloseable {
     return all;
   }
 
-  /** Closes the cursor. */
+  /** Returns the next element, if any, and closes the cursor. */
   default Optional<T> first() {
     try {
       return Optional.ofNullable(next());
@@ -56,7 +59,7 @@ public interface ResultCursor<T> extends AutoCloseable {
     };
   }
 
-  /** An empty page is not the end. */
+  /** Concatenates pages. Only null ends the result; an empty page does not. */
   static <T> ResultCursor<T> flatten(ResultCursor<List<T>> pages) {
     Deque<T> rest = new ArrayDeque<>();
     return of(

@@ -7,9 +7,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The bytes of a journal, as the copy reads and writes them. Thread-safe. */
+/**
+ * The source or target of a migration between Akka Persistence journals, with blocking access to
+ * its events, snapshots and durable state in serialized form.
+ *
+ * <p>Akka's plugin API cannot list all entities, return tags or preserve timestamps. The
+ * implementations for Tidemark, JDBC and R2DBC therefore access the storage directly, and this
+ * interface lets the same code copy between any two of them. Implementations are thread-safe.
+ */
 public interface StoredJournal {
-  /** How journals differ. */
+  /**
+   * A property in which journals differ, and which copying and verification must take into account.
+   */
   enum Characteristic {
     /** Its queries order events across entities. */
     ORDERED,
@@ -23,13 +32,15 @@ public interface StoredJournal {
 
   Set<Characteristic> traits();
 
-  /** Tells it from other sources. */
+  /** Returns a name that distinguishes this journal from other possible sources. */
   String name();
 
   /** The plugins that an application reads this journal with. */
   PersistencePluginClient plugins();
 
-  /** All entities with a sequence number, a snapshot or a durable state. */
+  /**
+   * Returns a fingerprint of each entity that has a sequence number, a snapshot or a durable state.
+   */
   Map<String, EntityFingerprint> versions();
 
   /** Returns whether an edit of stored data changes {@link #versions} and {@link #stamp}. */
@@ -47,7 +58,10 @@ public interface StoredJournal {
     return false;
   }
 
-  /** Returns whether these entities, which are all that it has, are known to be mere copies. */
+  /**
+   * Returns whether all entities in this journal, given by their IDs, are known to be copies that
+   * can be overwritten without loss.
+   */
   default boolean hasOnlyCopies(Set<String> ids) {
     return ids.isEmpty();
   }
@@ -57,7 +71,7 @@ public interface StoredJournal {
     return false;
   }
 
-  /** Remembers that the application may now work with the copies, if it can. */
+  /** Records that the migration has finished, if this journal supports such a marker. */
   default void noteFinish(boolean hasAllEntities) {}
 
   /** Returns whether it remembers a {@link #noteFinish}. */
@@ -65,7 +79,7 @@ public interface StoredJournal {
     return false;
   }
 
-  /** Lets the journal refuse or accept the writes of applications, if it can. */
+  /** Makes the journal reject or accept the application's writes, if it supports that. */
   default void setClosed(boolean isClosed) {}
 
   long highest(String id);
@@ -79,10 +93,10 @@ public interface StoredJournal {
   }
 
   /**
-   * Events in the order of the journal's queries. The copy takes only their order on trust: it
-   * ignores those that it does not need, and reads missing ones by entity.
+   * Returns events in the order of the journal's queries. The result need not be exact: the copier
+   * ignores surplus events, and reads missing ones separately.
    *
-   * @param after the events of these entities after these numbers are needed
+   * @param after for each entity of interest, the sequence number after which its events are needed
    */
   ResultCursor<EntityEvent> inOrder(Map<String, Long> after);
 
@@ -94,7 +108,7 @@ public interface StoredJournal {
   Optional<State> state(String id);
 
   /**
-   * Stores events in this order. After a failure, each entity has the first of its events.
+   * Stores events in the given order. A failure leaves each entity with a prefix of its events.
    *
    * @param highest the entities' highest numbers before the call
    */
@@ -110,7 +124,10 @@ public interface StoredJournal {
   /** Only for a journal that {@link #hasOnlyCopies}. */
   void removeSnapshots(String id);
 
-  /** Removes an entity with its numbers. Only for a journal that {@link #hasOnlyCopies}. */
+  /**
+   * Removes an entity, including its highest sequence number. Allowed only if {@link
+   * #hasOnlyCopies}.
+   */
   void remove(String id);
 
   /** Closes connections. The next call opens new ones. */

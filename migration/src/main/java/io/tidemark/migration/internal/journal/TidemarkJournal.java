@@ -38,10 +38,19 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** The replicated journal. Only one thread calls {@link #versions} and {@link #inOrder}. */
+/**
+ * Tidemark's replicated journal as the source or target of a journal migration.
+ *
+ * <p>It lists the entities by scanning the journal's topic, and writes serialized data directly,
+ * which preserves timestamps and tags. Copied events and states are marked with a hash of the
+ * source's name. A repeated migration can thus distinguish its own copies from the application's
+ * writes, which it must never overwrite.
+ *
+ * <p>Only one thread may call {@link #versions} and {@link #inOrder}.
+ */
 public final class TidemarkJournal implements StoredJournal {
   /** The offsets of projections are durable states, and mean nothing in another journal. */
-  private static final String OWN_STATES = JournalStores.PROJECTION_PREFIX;
+  private static final String PROJECTION_OFFSET_PREFIX = JournalStores.PROJECTION_PREFIX;
 
   private static final ByteBuffer CLOSED =
       StandardCharsets.UTF_8.encode(JournalState.HOLDS + MigrationJournalPartitions.HOLD);
@@ -52,15 +61,17 @@ public final class TidemarkJournal implements StoredJournal {
   private final JournalStores.Started started;
   private final MigrationJournalPartitions streams;
   private final PersistencePluginClient plugins;
-  private final MigrationCompletionMarkers finished;
+  private final MigrationCompletionMarkers completionMarkers;
 
-  /** What the copies have in place of a node: a negative hash of the source's name. */
+  /**
+   * Stored in copied records in place of the writing node's ID. It is negative, unlike any node ID.
+   */
   private final int origin;
 
   // What the last scan has found.
   private final long[] ends;
   private final Map<String, Long> purgedAt = new ConcurrentHashMap<>();
-  private final Set<String> foreign = ConcurrentHashMap.newKeySet();
+  private final Set<String> writtenByOthers = ConcurrentHashMap.newKeySet();
   private final Map<Integer, Long> closedAt = new HashMap<>();
   private ProjectionAndOutboxOffsets readers = new ProjectionAndOutboxOffsets();
   private boolean hasCopies;
@@ -84,7 +95,7 @@ public final class TidemarkJournal implements StoredJournal {
             stores.block() + ".snapshot-store",
             stores.block() + ".state-store");
     this.origin = sourceName.hashCode() | Integer.MIN_VALUE;
-    this.finished = new MigrationCompletionMarkers(stores.system(), streams, origin);
+    this.completionMarkers = new MigrationCompletionMarkers(stores.system(), streams, origin);
     this.ends = new long[stores.journal().partitions()];
   }
 
@@ -109,7 +120,7 @@ public final class TidemarkJournal implements StoredJournal {
   @Override
   public Map<String, EntityFingerprint> versions() {
     Map<String, EntityFingerprint> all = new HashMap<>();
-    foreign.clear();
+    writtenByOthers.clear();
     readers = new ProjectionAndOutboxOffsets();
     for (int partition = 0; partition < ends.length; partition++) {
       PartitionReader reader = readerOf(partition);
@@ -122,7 +133,8 @@ public final class TidemarkJournal implements StoredJournal {
   /** Whether each outbox and projection was at its end in the last {@link #versions}, by name. */
   public Map<String, Boolean> projections(Predicate<String> isCopied) {
     return readers.areAtEnd(
-        isCopied, group -> await(it -> it.client().admin().describeGroup(group)));
+        isCopied,
+        group -> await(journalStores -> journalStores.client().admin().describeGroup(group)));
   }
 
   private void note(
@@ -132,13 +144,13 @@ public final class TidemarkJournal implements StoredJournal {
       closedAt.put(record.partition(), record.value() == null ? -1 : record.offset());
     }
     StreamId stream = StreamId.parse(record.key());
-    if (stream == null || stream.persistenceId().startsWith(OWN_STATES)) {
+    if (stream == null || stream.persistenceId().startsWith(PROJECTION_OFFSET_PREFIX)) {
       return;
     }
     String id = stream.persistenceId();
     if (record.value() == null) {
       all.remove(id);
-      foreign.remove(id);
+      writtenByOthers.remove(id);
       purgedAt.put(id, record.offset());
       return;
     }
@@ -156,7 +168,7 @@ public final class TidemarkJournal implements StoredJournal {
     } else if (value instanceof State it) {
       noteWriter(id, it.node());
     } else if (value instanceof JournalRecord.LargeValueCommit it && !it.migrated()) {
-      foreign.add(id);
+      writtenByOthers.add(id);
     }
   }
 
@@ -164,11 +176,11 @@ public final class TidemarkJournal implements StoredJournal {
     if (node == origin) {
       hasCopies = true;
     } else {
-      foreign.add(id);
+      writtenByOthers.add(id);
     }
   }
 
-  /** Nobody can edit its records. */
+  /** Always true, because records in the log cannot be changed in place. */
   @Override
   public boolean showsEdits() {
     return true;
@@ -176,18 +188,18 @@ public final class TidemarkJournal implements StoredJournal {
 
   @Override
   public boolean isForeign(String id) {
-    return foreign.contains(id);
+    return writtenByOthers.contains(id);
   }
 
-  /** A snapshot does not name its writer. */
+  /** Requires at least one marked copy, because snapshots do not record who wrote them. */
   @Override
   public boolean hasOnlyCopies(Set<String> ids) {
-    return ids.isEmpty() || hasCopies && foreign.isEmpty();
+    return ids.isEmpty() || hasCopies && writtenByOthers.isEmpty();
   }
 
   @Override
   public boolean hasFinished() {
-    return !finished.isEmpty();
+    return !completionMarkers.isEmpty();
   }
 
   /** Returns whether it was closed at the last {@link #versions}. */
@@ -198,17 +210,17 @@ public final class TidemarkJournal implements StoredJournal {
   /** Returns whether a later migration had closed it at the last {@link #versions}. */
   public boolean wasLeftAfterFinish() {
     return closedAt.entrySet().stream()
-        .anyMatch(it -> finished.movedAllBefore(it.getKey(), it.getValue()));
+        .anyMatch(it -> completionMarkers.movedAllBefore(it.getKey(), it.getValue()));
   }
 
   @Override
   public boolean isInUse(List<String> ids) {
-    return ids.stream().anyMatch(this::isForeign) || finished.forbidCopyOf(ids);
+    return ids.stream().anyMatch(this::isForeign) || completionMarkers.forbidCopyOf(ids);
   }
 
   @Override
   public void noteFinish(boolean hasAllEntities) {
-    finished.add(hasAllEntities);
+    completionMarkers.add(hasAllEntities);
   }
 
   @Override
@@ -219,13 +231,18 @@ public final class TidemarkJournal implements StoredJournal {
 
   @Override
   public long highest(String id) {
-    return await(it -> it.events().head(id)).number();
+    return await(journalStores -> journalStores.events().head(id)).number();
   }
 
   @Override
   public ResultCursor<EntityEvent> events(String id, long from, long to) {
     EventReplay replay =
-        await(it -> it.events().head(id).thenApply(head -> it.events().replay(id, head, from, to)));
+        await(
+            journalStores ->
+                journalStores
+                    .events()
+                    .head(id)
+                    .thenApply(head -> journalStores.events().replay(id, head, from, to)));
     return ResultCursor.flatten(() -> replay.hasNext() ? of(id, await(it -> replay.next())) : null);
   }
 
@@ -267,7 +284,7 @@ public final class TidemarkJournal implements StoredJournal {
     JournalRecord value = JournalRecord.decode(record.value());
     if (value instanceof JournalRecord.LargeValueCommit large) {
       value =
-          await(it -> LargeValueStore.load(it.streams(), stream, large))
+          await(journalStores -> LargeValueStore.load(journalStores.streams(), stream, large))
               .map(JournalRecord::decode)
               .orElse(null);
     }
@@ -283,10 +300,12 @@ public final class TidemarkJournal implements StoredJournal {
   /** The first request to the journal creates its topic. */
   private PartitionReader readerOf(int partition) {
     return await(
-        it ->
-            it.streams()
+        journalStores ->
+            journalStores
+                .streams()
                 .head(partition, "")
-                .thenCompose(exists -> it.client().reader(stores.journal().topic(), partition)));
+                .thenCompose(
+                    exists -> journalStores.client().reader(stores.journal().topic(), partition)));
   }
 
   private ResultCursor<ConsumerRecord<ByteBuffer, ByteBuffer>> records(
@@ -296,9 +315,9 @@ public final class TidemarkJournal implements StoredJournal {
             .source(0, end)
             .groupedWeighted(
                 PAGE_BYTES,
-                it ->
+                record ->
                     (long) JournalCommand.RECORD_BYTES
-                        + (it.value() == null ? 0 : it.value().remaining()))
+                        + (record.value() == null ? 0 : record.value().remaining()))
             .runWith(Sink.queue(), stores.system());
     boolean[] hasEnded = {false};
     return ResultCursor.flatten(
@@ -319,7 +338,8 @@ public final class TidemarkJournal implements StoredJournal {
 
   @Override
   public Optional<Snapshot> latestSnapshot(String id) {
-    return await(it -> it.snapshots().load(id, JournalRecord.SnapshotRange.ALL));
+    return await(
+        journalStores -> journalStores.snapshots().load(id, JournalRecord.SnapshotRange.ALL));
   }
 
   @Override
@@ -329,7 +349,7 @@ public final class TidemarkJournal implements StoredJournal {
 
   @Override
   public Optional<State> state(String id) {
-    return await(it -> it.states().get(id));
+    return await(journalStores -> journalStores.states().get(id));
   }
 
   /** A node's commands reach a partition in their order, so they need not wait for each other. */
@@ -338,12 +358,14 @@ public final class TidemarkJournal implements StoredJournal {
 
     Map<String, Long> last = new HashMap<>(highest);
     List<CompletionStage<Void>> sent = new ArrayList<>();
-    for (EntityEvent it : events) {
-      Entry entry = started.events().migrated(it.id(), origin, it.number(), List.of(it.event()));
+    for (EntityEvent event : events) {
+      Entry entry =
+          started.events().migrated(event.id(), origin, event.number(), List.of(event.event()));
       CompletionStage<Void> stored =
-          started.events().append(it.id(), last.put(it.id(), it.number()), List.of(entry));
+          started.events().append(event.id(), last.put(event.id(), event.number()), List.of(entry));
       sent.add(stored);
-      // A large event takes several commands.
+      // A large event is written with several commands, so wait, or the next event could overtake
+      // it.
       if (sent.size() == MAX_COMMANDS
           || entry.value().remaining() > started.streams().maxBytes() / 2) {
         awaitAll(sent);
@@ -362,34 +384,37 @@ public final class TidemarkJournal implements StoredJournal {
     long highest = highest(id);
     if (highest < number) {
       await(
-          it ->
-              it.events()
+          journalStores ->
+              journalStores
+                  .events()
                   .append(
-                      id, highest, List.of(it.events().migrated(id, origin, number, List.of()))));
+                      id,
+                      highest,
+                      List.of(journalStores.events().migrated(id, origin, number, List.of()))));
     }
-    await(it -> it.events().delete(id, number));
+    await(journalStores -> journalStores.events().delete(id, number));
   }
 
   @Override
   public void save(String id, Snapshot snapshot) {
-    await(it -> it.snapshots().save(id, snapshot));
+    await(journalStores -> journalStores.snapshots().save(id, snapshot));
   }
 
   @Override
   public void put(String id, State state) {
     long current = state(id).map(State::revision).orElse(0L);
     State copy = new State(origin, state.revision(), state.timestamp(), state.tag(), state.value());
-    await(it -> it.states().replace(id, current, copy));
+    await(journalStores -> journalStores.states().replace(id, current, copy));
   }
 
   @Override
   public void removeSnapshots(String id) {
-    await(it -> it.snapshots().delete(id, JournalRecord.SnapshotRange.ALL));
+    await(journalStores -> journalStores.snapshots().delete(id, JournalRecord.SnapshotRange.ALL));
   }
 
   @Override
   public void remove(String id) {
-    await(it -> it.events().purge(id));
+    await(journalStores -> journalStores.events().purge(id));
   }
 
   private <T> T await(Function<JournalStores.Started, CompletionStage<T>> call) {

@@ -19,7 +19,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The tables of the JDBC plugin, with the names and the databases that its settings give. */
+/**
+ * The database of the Akka Persistence JDBC plugin as the source or target of a journal migration.
+ * It reads and writes the plugin's tables directly, which preserves tags, timestamps and the order
+ * of events. The connections and the names of tables and columns come from the plugin's own
+ * configuration.
+ */
 public final class JdbcJournal extends SqlJournal {
   /** The plugin reads the settings of durable states only here. */
   private static final String STATE_STORE = "jdbc-durable-state-store";
@@ -122,7 +127,10 @@ public final class JdbcJournal extends SqlJournal {
     return new PluginTable(table.database(), table.name(), table.columns(), false, true);
   }
 
-  /** A tag that events of several entities have. */
+  /**
+   * Returns a tag that several entities use, whose event order a partitioned target would not
+   * preserve.
+   */
   public Optional<String> sharedTag() {
     return tags.select(
             "select {tag} from {table} join "
@@ -188,7 +196,7 @@ public final class JdbcJournal extends SqlJournal {
     return super.showsEdits() && tags.showsEdits();
   }
 
-  /** The join has a row for each tag. */
+  /** The join returns one row per tag, so consecutive rows of the same event are merged. */
   @Override
   ResultCursor<EntityEvent> eventsWhere(String condition, Object... parameters) {
     ResultCursor<EntityEvent> rows =
@@ -218,18 +226,18 @@ public final class JdbcJournal extends SqlJournal {
     List<Object[]> eventRows = new ArrayList<>();
     List<Object[]> tagRows = new ArrayList<>();
     for (EntityEvent one : events) {
-      StoredEvent it = one.event();
+      StoredEvent event = one.event();
       eventRows.add(
           row(
               one.id(),
-              it.sequenceNr(),
-              it.timestamp(),
-              it.writer(),
-              it.adapterManifest(),
-              it.payload(),
-              it.metadata(),
+              event.sequenceNr(),
+              event.timestamp(),
+              event.writer(),
+              event.adapterManifest(),
+              event.payload(),
+              event.metadata(),
               false));
-      it.tags().forEach(tag -> tagRows.add(row(tag, one.id(), it.sequenceNr())));
+      event.tags().forEach(tag -> tagRows.add(row(tag, one.id(), event.sequenceNr())));
     }
     journal
         .database()
@@ -249,22 +257,27 @@ public final class JdbcJournal extends SqlJournal {
   }
 
   @Override
-  public void save(String id, Snapshot it) {
+  public void save(String id, Snapshot snapshot) {
     snapshots
         .database()
         .update(
             snapshots.update(
                 "delete from {table} where {persistenceId} = ? and {sequenceNumber} = ?",
                 id,
-                it.sequenceNr()),
+                snapshot.sequenceNr()),
             snapshots.update(
                 "insert into {table} (" + SNAPSHOT + ") values (?, ?, ?, ?, ?, ?, ?, ?, ?)",
-                row(id, it.sequenceNr(), it.timestamp(), it.state(), it.metadata())));
+                row(
+                    id,
+                    snapshot.sequenceNr(),
+                    snapshot.timestamp(),
+                    snapshot.state(),
+                    snapshot.metadata())));
   }
 
   @Override
-  public void put(String id, State it) {
-    if (it.value().isEmpty()) {
+  public void put(String id, State state) {
+    if (state.value().isEmpty()) {
       states.remove(id);
       return;
     }
@@ -276,9 +289,9 @@ public final class JdbcJournal extends SqlJournal {
                 "insert into {table} (" + STATE + ") values (?, ?, ?, ?, ?, ?, ?)",
                 row(
                     id,
-                    it.revision(),
-                    it.timestamp(),
-                    it.tag().isEmpty() ? null : it.tag(),
-                    it.value())));
+                    state.revision(),
+                    state.timestamp(),
+                    state.tag().isEmpty() ? null : state.tag(),
+                    state.value())));
   }
 }

@@ -11,8 +11,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The offsets of projections over the JDBC plugin. An offset does not name its tag. By convention
- * the projection's key is the tag; otherwise each tag that is possible counts.
+ * Determines whether the Akka Projections that read a JDBC journal have processed all their events.
+ * A journal migration must wait for that, because the old offsets mean nothing in the new journal.
+ *
+ * <p>It compares each stored offset with the last offset of the projection's tag. The offset store
+ * does not record the tag, but by convention it is the projection's key. For other keys, the check
+ * conservatively covers every tag to which the offset could belong.
  */
 record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable states) {
   private record Stored(String name, String key, long offset) {}
@@ -72,20 +76,23 @@ record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable 
   private boolean isAtEnd(List<Stored> instances, Map<String, Long> ends) {
     Set<String> known = families(ends.keySet());
     Map<String, Long> handled = new HashMap<>();
-    for (Stored it : instances) {
+    for (Stored instance : instances) {
       Collection<String> possible =
-          known.contains(familyOf(it.key())) ? List.of(it.key()) : tagsAt(it.offset());
+          known.contains(familyOf(instance.key()))
+              ? List.of(instance.key())
+              : tagsAt(instance.offset());
       for (String tag : possible.isEmpty() ? ends.keySet() : possible) {
-        handled.merge(tag, it.offset(), Math::min);
+        handled.merge(tag, instance.offset(), Math::min);
       }
     }
-    // An instance that has handled nothing has no offset. So "carts-1" stands for "carts-2", too.
+    // An instance that has processed nothing has no stored offset. So if a projection reads
+    // "carts-1", assume that it must also read "carts-2".
     Set<String> own = families(handled.keySet());
     return ends.entrySet().stream()
         .allMatch(
-            it ->
-                !own.contains(familyOf(it.getKey()))
-                    || handled.getOrDefault(it.getKey(), 0L) >= it.getValue());
+            tagEnd ->
+                !own.contains(familyOf(tagEnd.getKey()))
+                    || handled.getOrDefault(tagEnd.getKey(), 0L) >= tagEnd.getValue());
   }
 
   private List<String> tagsAt(long offset) {

@@ -7,11 +7,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A table of a plugin.
+ * One table of the JDBC or R2DBC persistence plugin, as a journal migration accesses it.
  *
- * @param columns their names in SQL, by their keys in the settings of the JDBC plugin
- * @param exists an application without snapshots or durable states may lack their table
- * @param showsEdits whether each update of a row changes {@link #stamp}
+ * <p>Table and column names are configurable, so this class fills them into SQL templates. In
+ * PostgreSQL, it can also <em>close</em> the table by adding a constraint that rejects all inserts
+ * and updates, so that a forgotten old node cannot write after the migration.
+ *
+ * @param columns the SQL column names, by their keys in the JDBC plugin's configuration
+ * @param exists false if the table is missing, as in an application without snapshots; it then
+ *     reads as empty
+ * @param showsEdits whether updates of rows can be detected through {@link #stamp}
  */
 public record PluginTable(
     SqlDatabase database,
@@ -19,7 +24,9 @@ public record PluginTable(
     Map<String, String> columns,
     boolean exists,
     boolean showsEdits) {
-  /** No new row meets this constraint. A writer's error has its name. */
+  /**
+   * The name of the constraint that rejects all writes. It appears in the writer's error message.
+   */
   private static final String CLOSED = "closed_by_tidemark_migration";
 
   private static final Pattern KEY = Pattern.compile("\\{(\\w+)}");
@@ -43,9 +50,11 @@ public record PluginTable(
   String sql(String template) {
     return KEY.matcher(template)
         .replaceAll(
-            it ->
+            placeholder ->
                 Matcher.quoteReplacement(
-                    it.group(1).equals("table") ? name : columns.get(it.group(1))));
+                    placeholder.group(1).equals("table")
+                        ? name
+                        : columns.get(placeholder.group(1))));
   }
 
   <T> ResultCursor<T> select(

@@ -29,7 +29,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The tables of the R2DBC plugin, through PostgreSQL's JDBC driver. */
+/**
+ * The PostgreSQL database of the Akka Persistence R2DBC plugin as the source or target of a journal
+ * migration. It reads and writes the plugin's tables directly, which preserves tags and timestamps.
+ * To share its code with {@link JdbcJournal}, it translates the plugin's connection settings and
+ * connects through JDBC.
+ */
 public final class R2dbcJournal extends SqlJournal {
   private static final String OFFSETS = "akka.projection.r2dbc";
   private static final Map<String, String> COLUMNS =
@@ -191,20 +196,20 @@ public final class R2dbcJournal extends SqlJournal {
     List<Object[]> rows = new ArrayList<>();
     for (EntityEvent one : events) {
       String id = one.id();
-      StoredEvent it = one.event();
+      StoredEvent event = one.event();
       rows.add(
           row(
               sliceOf(id),
               typeOf(id),
               id,
-              it.sequenceNr(),
-              time(it.timestamp()),
+              event.sequenceNr(),
+              time(event.timestamp()),
               id,
-              it.writer(),
-              it.adapterManifest(),
-              it.payload(),
-              it.metadata(),
-              it.tags().isEmpty() ? null : it.tags().toArray(String[]::new)));
+              event.writer(),
+              event.adapterManifest(),
+              event.payload(),
+              event.metadata(),
+              event.tags().isEmpty() ? null : event.tags().toArray(String[]::new)));
     }
     database.update(new Update(journal.sql(sql), rows));
   }
@@ -218,7 +223,7 @@ public final class R2dbcJournal extends SqlJournal {
   }
 
   @Override
-  public void save(String id, Snapshot it) {
+  public void save(String id, Snapshot snapshot) {
     database.update(
         snapshots.removal(id),
         snapshots.update(
@@ -228,14 +233,14 @@ public final class R2dbcJournal extends SqlJournal {
                 sliceOf(id),
                 typeOf(id),
                 id,
-                it.sequenceNr(),
-                it.timestamp(),
-                it.state(),
-                it.metadata())));
+                snapshot.sequenceNr(),
+                snapshot.timestamp(),
+                snapshot.state(),
+                snapshot.metadata())));
   }
 
   @Override
-  public void put(String id, State it) {
+  public void put(String id, State state) {
     for (String key : List.of("additional-columns", "change-handler")) {
       if (byType(key).containsKey(typeOf(id))) {
         throw MigrationErrors.ofSettings(
@@ -253,10 +258,10 @@ public final class R2dbcJournal extends SqlJournal {
                 sliceOf(id),
                 typeOf(id),
                 id,
-                it.revision(),
-                time(it.timestamp()),
-                it.tag().isEmpty() ? null : new String[] {it.tag()},
-                it.value().orElseGet(() -> nothingIn("state")))));
+                state.revision(),
+                time(state.timestamp()),
+                state.tag().isEmpty() ? null : new String[] {state.tag()},
+                state.value().orElseGet(() -> nothingIn("state")))));
   }
 
   private boolean hasJson(String plugin) {

@@ -13,8 +13,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The offsets of projections over the R2DBC plugin. The newest timestamp proves nothing, because
- * events arrive out of order. So this compares the handled number of each entity.
+ * Determines whether the Akka Projections that read an R2DBC journal have processed all their
+ * events. A journal migration must wait for that, because the old offsets mean nothing in the new
+ * journal.
+ *
+ * <p>These offsets are timestamps, but transactions can commit out of timestamp order, so a recent
+ * offset does not prove that all earlier events were seen. This class instead compares each
+ * entity's highest sequence number with the one in the offset store. An entity without an entry
+ * counts as processed if its last change is old enough for the store to have evicted the entry.
  */
 final class R2dbcProjectionOffsets {
   static final Config DEFAULTS =
@@ -32,11 +38,11 @@ final class R2dbcProjectionOffsets {
 
   /** The time is null if all events are deleted, perhaps before the projection began. */
   private record LastChange(String id, int slice, long number, Timestamp time) {
-    boolean isBefore(Window it) {
+    boolean isBefore(Window retained) {
       return time == null
-          || it.minSlice() <= slice
-              && slice <= it.maxSlice()
-              && time.toInstant().isBefore(it.start());
+          || retained.minSlice() <= slice
+              && slice <= retained.maxSlice()
+              && time.toInstant().isBefore(retained.start());
     }
   }
 
@@ -99,9 +105,11 @@ final class R2dbcProjectionOffsets {
                 new LastChange(
                     row.getString(1), row.getInt(2), row.getLong(3), row.getTimestamp(4)),
             types)) {
-      for (LastChange it = all.next(); it != null; it = all.next()) {
-        Long known = handled.get(it.id());
-        if (known == null ? windows.stream().noneMatch(it::isBefore) : known < it.number()) {
+      for (LastChange change = all.next(); change != null; change = all.next()) {
+        Long known = handled.get(change.id());
+        if (known == null
+            ? windows.stream().noneMatch(change::isBefore)
+            : known < change.number()) {
           return false;
         }
       }

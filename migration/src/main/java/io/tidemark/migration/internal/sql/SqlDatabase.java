@@ -19,7 +19,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Connections to one database: as many as were in use at once. Thread-safe. */
+/**
+ * Runs the SQL statements of a journal migration on one database, through a minimal pool of JDBC
+ * connections that grows on demand. It streams query results, because a journal may be far larger
+ * than the heap. This class is thread-safe.
+ */
 final class SqlDatabase {
   private static final int FETCH_ROWS = 200;
 
@@ -63,12 +67,13 @@ final class SqlDatabase {
 
   String name() {
     Connection connection = borrow();
-    return last(connection, connection::getCatalog);
+    return runAndCommit(connection, connection::getCatalog);
   }
 
   String quoted(String identifier) {
     Connection connection = borrow();
-    String quote = last(connection, () -> connection.getMetaData().getIdentifierQuoteString());
+    String quote =
+        runAndCommit(connection, () -> connection.getMetaData().getIdentifierQuoteString());
     return quote + identifier + quote;
   }
 
@@ -92,7 +97,7 @@ final class SqlDatabase {
   /** Returns whether PostgreSQL's catalog has such a row; false in other databases. */
   boolean isInCatalog(String rows, Object... parameters) {
     Connection connection = borrow();
-    return last(connection, () -> connection.getMetaData().getDatabaseProductName())
+    return runAndCommit(connection, () -> connection.getMetaData().getDatabaseProductName())
             .equals("PostgreSQL")
         && select("select 1 from " + rows, row -> true, parameters).first().isPresent();
   }
@@ -130,7 +135,7 @@ final class SqlDatabase {
   <T> ResultCursor<T> select(String sql, RowReader<T> reader, Object... parameters) {
     Connection connection = borrow();
     ResultSet rows =
-        on(
+        runOrClose(
             connection,
             () -> {
               PreparedStatement statement = connection.prepareStatement(sql);
@@ -140,10 +145,10 @@ final class SqlDatabase {
               return statement.executeQuery();
             });
     return ResultCursor.of(
-        () -> on(connection, () -> rows.next() ? reader.read(rows) : null),
+        () -> runOrClose(connection, () -> rows.next() ? reader.read(rows) : null),
         () -> {
-          if (!on(connection, connection::isClosed)) {
-            last(
+          if (!runOrClose(connection, connection::isClosed)) {
+            runAndCommit(
                 connection,
                 () -> {
                   rows.getStatement().close();
@@ -153,10 +158,10 @@ final class SqlDatabase {
         });
   }
 
-  /** All or nothing. */
+  /** Runs the updates in one transaction. */
   void update(Update... updates) {
     Connection connection = borrow();
-    last(
+    runAndCommit(
         connection,
         () -> {
           for (Update update : updates) {
@@ -173,8 +178,8 @@ final class SqlDatabase {
   }
 
   void disconnect() {
-    for (Connection it = idle.poll(); it != null; it = idle.poll()) {
-      close(it);
+    for (Connection connection = idle.poll(); connection != null; connection = idle.poll()) {
+      close(connection);
     }
   }
 
@@ -209,9 +214,9 @@ final class SqlDatabase {
     }
   }
 
-  /** The last call of a transaction. */
-  private <T> T last(Connection connection, Call<T> call) {
-    return on(
+  /** Runs the call, commits the transaction, and returns the connection to the pool. */
+  private <T> T runAndCommit(Connection connection, Call<T> call) {
+    return runOrClose(
         connection,
         () -> {
           T result = call.run();
@@ -221,7 +226,7 @@ final class SqlDatabase {
         });
   }
 
-  private <T> T on(Connection connection, Call<T> call) {
+  private <T> T runOrClose(Connection connection, Call<T> call) {
     try {
       return call.run();
     } catch (SQLException e) {
@@ -231,7 +236,7 @@ final class SqlDatabase {
   }
 
   private JournalException failure(SQLException cause) {
-    // The message of a batch would show an event's content.
+    // Prefer the nested exception, because a batch's own message would leak an event's content.
     String reason = Objects.requireNonNullElse(cause.getNextException(), cause).getMessage();
     return new JournalException(
         ErrorCode.EXTERNAL_JOURNAL_FAILED,

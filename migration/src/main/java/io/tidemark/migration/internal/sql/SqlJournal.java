@@ -26,8 +26,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * What the tables of the JDBC and the R2DBC plugin have in common. Akka's API cannot list all their
- * entities or tags, nor write a timestamp.
+ * The base class through which a journal migration reads and writes the tables of the Akka
+ * Persistence JDBC and R2DBC plugins.
+ *
+ * <p>The migration uses SQL because Akka's API cannot list all entities and tags, or write an event
+ * with its original timestamp. The two schemas are similar, so the shared statements are templates
+ * here, and the subclasses supply the table names, column names and inserts.
  */
 public abstract class SqlJournal implements StoredJournal {
   static final String METADATA = "{metaSerId}, {metaSerManifest}, {metaPayload}";
@@ -53,7 +57,10 @@ public abstract class SqlJournal implements StoredJournal {
   /** The undeleted events that meet a condition, which ends with their order. */
   abstract ResultCursor<EntityEvent> eventsWhere(String condition, Object... parameters);
 
-  /** The row that keeps the number of deleted events. No replay and no query returns it. */
+  /**
+   * Inserts the row that preserves the highest deleted sequence number. Replays and queries ignore
+   * it.
+   */
   abstract Update deletionMarker(String id, long number);
 
   /** Whether each projection with offsets in this database has handled all its events, by name. */
@@ -92,22 +99,26 @@ public abstract class SqlJournal implements StoredJournal {
                         .stamped(row.getLong(5))),
             false)
         .forEach(it -> all.put(it.getKey(), it.getValue()));
-    mark(
+    addToFingerprints(
         all,
         snapshots(),
         "select {persistenceId}, {sequenceNumber}, {created}, %s from {table} s where {sequenceNumber} = (select max({sequenceNumber}) from {table} t where t.{persistenceId} = s.{persistenceId})");
     stateTables()
         .forEach(
-            it ->
-                mark(
+            table ->
+                addToFingerprints(
                     all,
-                    it,
+                    table,
                     "select {persistenceId}, {revision}, {stateTimestamp}, %s from {table} s"));
     return all;
   }
 
-  /** The plugin does not read a state that is in another table than that of its type. */
-  private void mark(Map<String, EntityFingerprint> all, PluginTable table, String query) {
+  /**
+   * Adds a table's snapshots or states to the fingerprints. Like the plugin, it ignores a state
+   * that is not in the table configured for its entity type.
+   */
+  private void addToFingerprints(
+      Map<String, EntityFingerprint> all, PluginTable table, String query) {
     table
         .select(
             query.formatted(table.stamp("s")),
@@ -118,9 +129,9 @@ public abstract class SqlJournal implements StoredJournal {
                         .with(row.getLong(2), millis(row, 3))
                         .stamped(row.getLong(4))))
         .forEach(
-            it -> {
-              if (table == snapshots() || table.equals(statesOf(it.getKey()))) {
-                all.put(it.getKey(), it.getValue());
+            entity -> {
+              if (table == snapshots() || table.equals(statesOf(entity.getKey()))) {
+                all.put(entity.getKey(), entity.getValue());
               }
             });
   }
@@ -147,7 +158,10 @@ public abstract class SqlJournal implements StoredJournal {
             to);
   }
 
-  /** Those in which a late write would be lost. A snapshot only repeats events. */
+  /**
+   * Returns the tables in which a write after the migration would be lost data. Snapshots are
+   * excluded, because they are derived from events.
+   */
   public Stream<PluginTable> tablesToClose() {
     return Stream.concat(Stream.of(journal()), stateTables().stream()).filter(PluginTable::exists);
   }
@@ -189,9 +203,14 @@ public abstract class SqlJournal implements StoredJournal {
         "select {ordering} from {table} where {persistenceId} = ? and {sequenceNumber} = (select min({sequenceNumber}) from {table} where {persistenceId} = ? and {sequenceNumber} > ?)";
     return after.entrySet().stream()
         .flatMap(
-            it ->
+            entity ->
                 journal()
-                    .select(first, row -> row.getObject(1), it.getKey(), it.getKey(), it.getValue())
+                    .select(
+                        first,
+                        row -> row.getObject(1),
+                        entity.getKey(),
+                        entity.getKey(),
+                        entity.getValue())
                     .first()
                     .stream())
         .sorted()
@@ -278,7 +297,9 @@ public abstract class SqlJournal implements StoredJournal {
             payload(row, 9)));
   }
 
-  /** Parameters. A payload, also an optional one, becomes its serializer, manifest and bytes. */
+  /**
+   * Builds a statement's parameters, expanding each payload into serializer ID, manifest and bytes.
+   */
   static Object[] row(Object... values) {
     List<Object> all = new ArrayList<>();
     for (Object value : values) {

@@ -17,7 +17,14 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
-/** Finds the problems of a cluster, and sums its state up in words. A pure core. */
+/**
+ * Produces the list of problems and the one-line summary that the dashboard and {@code tidemark
+ * status} show, so that operators need not interpret raw metrics.
+ *
+ * <p>It checks the controller quorum, partitions, backups and consumer groups, and adds the
+ * findings of the other diagnosis classes. Likely causes, such as a failed disk, are sorted before
+ * their effects, such as offline partitions.
+ */
 final class ClusterDiagnosis {
   /** More stalled groups would bury the other problems. */
   private static final int MAX_GROUPS = 5;

@@ -17,15 +17,18 @@ import io.tidemark.management.internal.status.Severity;
 import java.util.List;
 
 /**
- * The cluster at a glance. The dashboard and {@code tidemark status} get it as JSON.
+ * The overall status of a cluster as one node sees it, including its problems, nodes and recent
+ * events. The dashboard and {@code tidemark status} receive it as JSON.
  *
- * @param healthy whether any one node may fail, and no problem needs attention
- * @param reportedBy the node whose view this is
+ * @param healthy whether the cluster would survive the loss of any one node, and no problem needs
+ *     attention
+ * @param reportedBy the ID of the reporting node
  * @param records the sum of all high watermarks in the application's topics
- * @param featureLevel 0 in the first moments of a new cluster
+ * @param featureLevel the cluster-wide version of the stored and wire formats, or 0 while a new
+ *     cluster is forming
  * @param commonLevel the highest feature level that all nodes support
- * @param events newest first
- * @param backup null while backups are off
+ * @param events the recent events, newest first
+ * @param backup null if backups are disabled
  */
 public record ClusterStatusReport(
     boolean healthy,
@@ -42,7 +45,7 @@ public record ClusterStatusReport(
     List<EntityFailoverEvent> failovers,
     List<MachineSummary> machines) {
   /**
-   * @param ageMs before the first backup, the time since backups were switched on
+   * @param ageMs before the first backup, the time since backups were enabled
    * @param lastCompleteMs its instant in ms since the epoch; 0 for none
    */
   public record LastBackup(long ageMs, long lastCompleteMs) {}
@@ -119,8 +122,10 @@ public record ClusterStatusReport(
   }
 
   private static LastBackup lastBackupOf(ClusterView view) {
-    BackupStatus it = view.image().backups().status();
-    return it.enabled() ? new LastBackup(it.ageMs(view.wallClockMs()), it.lastCompleteMs()) : null;
+    BackupStatus status = view.image().backups().status();
+    return status.enabled()
+        ? new LastBackup(status.ageMs(view.wallClockMs()), status.lastCompleteMs())
+        : null;
   }
 
   private static Node nodeOf(ClusterView view, RegisteredBroker broker) {

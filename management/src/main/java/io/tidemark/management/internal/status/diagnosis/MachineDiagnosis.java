@@ -18,8 +18,12 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Finds the problems of state machines, other than parked work. A faulty release usually affects
- * every node in the same way, so each problem is reported once per type and names its nodes.
+ * Finds problems with replicated state machines for the cluster's status, such as unreadable state,
+ * replicas that differ from their leader, blocked handlers, or a type that a node has not started.
+ * {@link ParkedWorkDiagnosis} covers failing timers, external calls and messages.
+ *
+ * <p>A faulty release usually affects every node in the same way, so each problem is reported once
+ * per state machine type, with a list of the affected nodes.
  */
 final class MachineDiagnosis {
   private static final long BLOCKED_MS = 10_000;
@@ -81,7 +85,8 @@ final class MachineDiagnosis {
     // The replicas of one partition usually fail for the same state machines.
     Map<PartitionId, Integer> counts = new HashMap<>();
     replicas.forEach(
-        it -> counts.merge(it.report.partition(), it.state().unavailable(), Math::max));
+        replica ->
+            counts.merge(replica.report.partition(), replica.state().unavailable(), Math::max));
     long machines = counts.values().stream().mapToLong(it -> it).sum();
     return Kind.MACHINE_FAILED
         .of(

@@ -14,7 +14,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
-/** Finds the problems of one node. A pure core. */
+/**
+ * Finds the problems of one node for the dashboard and {@code tidemark status}. If the node has
+ * sent a status report, it checks the disk, network, replication, compaction, background tasks and
+ * clock. Otherwise, it explains whether the node is down, unreachable or still starting.
+ */
 final class NodeDiagnosis {
   private static final long SLOW_FLUSH_MS = 250;
 
@@ -138,7 +142,10 @@ final class NodeDiagnosis {
         disk.directory());
   }
 
-  /** Both nodes must miss each other. One alone may not have noticed the other's restart yet. */
+  /**
+   * Reports a network partition only if neither node reaches the other. A one-sided failure may
+   * just mean that a node has not yet noticed the other's restart.
+   */
   private void checkNetwork() {
     for (int other : report.silent()) {
       NodeReport theirs = view.peer(other).report();
@@ -232,10 +239,10 @@ final class NodeDiagnosis {
     report.failures().stream()
         .limit(MAX_FAILURES)
         .map(
-            it ->
+            failure ->
                 Kind.BACKGROUND_TASK_FAILED
-                    .of("%s fails on node %s.", it.work(), id)
-                    .withData("Cause: " + it.reason()))
+                    .of("%s fails on node %s.", failure.work(), id)
+                    .withData("Cause: " + failure.reason()))
         .forEach(found::add);
   }
 

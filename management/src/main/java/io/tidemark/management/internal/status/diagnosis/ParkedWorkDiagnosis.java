@@ -18,8 +18,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Reports one problem for each cause of parked work, with its count in the whole cluster. An API
- * outage thus appears once however many nodes it affects, and does not hide a rarer failure.
+ * Reports <em>parked work</em> in the cluster's status: the timers, external calls and messages of
+ * state machines that have failed and are kept for a later retry.
+ *
+ * <p>It groups the items of each state machine type by the cause of their failure, across the whole
+ * cluster. An outage of a payment API thus appears as one problem with a count, however many orders
+ * it affects, and does not hide a rarer failure.
  */
 final class ParkedWorkDiagnosis {
   private static final int MAX_CAUSES_PER_TYPE = 10;

@@ -4,13 +4,15 @@ import io.tidemark.management.internal.status.Severity;
 import java.util.Locale;
 
 /**
- * Something that is wrong now.
+ * A current problem of the cluster, such as a full disk, together with advice for the operator. The
+ * dashboard and {@code tidemark status} list these problems, and a metric counts them.
  *
- * @param kind for scripts
+ * @param kind a machine-readable category for scripts and alerts
  * @param summary says what is wrong, without any of the application's data
  * @param text the summary, followed by details that may quote the application's data
  * @param advice says what to do
- * @param work the parked work that one action can retry or discard; null for other problems
+ * @param work identifies the failed timers, external calls or messages that the operator can retry
+ *     or discard together; null for other problems
  */
 public record Problem(
     Kind kind, Severity severity, String summary, String text, String advice, Work work) {
@@ -37,7 +39,8 @@ public record Problem(
   }
 
   /**
-   * Causes come before their effects. {@code docs/how-to/troubleshooting.md} explains each kind.
+   * The kinds of problem in display order, with causes before their effects. {@code
+   * docs/how-to/operating.md} explains each kind.
    */
   public enum Kind {
     RESTORE_PENDING(

@@ -10,7 +10,13 @@ import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Describes drains and moves of replicas. It runs the controller's planner. A pure core. */
+/**
+ * Reports in the cluster's status which partition reassignments are running or waiting, and how far
+ * the draining of a node (moving all its replicas elsewhere) has progressed.
+ *
+ * <p>The metadata does not say why a reassignment has not started. To find out, this class runs the
+ * controller's planning algorithm on the local copy of the metadata, without carrying out the plan.
+ */
 final class ReassignmentDiagnosis {
   private ReassignmentDiagnosis() {}
 
@@ -71,9 +77,9 @@ final class ReassignmentDiagnosis {
   private static long recordsToCopy(ClusterView view) {
     return view.image().partitions().entrySet().stream()
         .flatMap(
-            it ->
-                it.getValue().adding().stream()
-                    .map(node -> Math.max(0, view.lag(it.getKey(), node))))
+            partition ->
+                partition.getValue().adding().stream()
+                    .map(node -> Math.max(0, view.lag(partition.getKey(), node))))
         .reduce(0L, Long::sum);
   }
 }
