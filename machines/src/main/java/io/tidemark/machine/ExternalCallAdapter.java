@@ -23,7 +23,11 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Serializes a type's calls to the outside and their results, and runs their functions. */
+/**
+ * Connects the runtime, which handles only bytes, to the functions that an application has
+ * registered for a state machine type's external calls (side effects such as HTTP requests). It
+ * deserializes a stored request, invokes its function and serializes the result.
+ */
 final class ExternalCallAdapter {
   private record Attempt(String callId, long number) implements CallAttempt {}
 
@@ -34,7 +38,7 @@ final class ExternalCallAdapter {
   private final ValueCodec requests;
   private final Map<Class<?>, ValueCodec> replies = new HashMap<>();
 
-  /** The codecs of calls where only handlers run, and no function declares their classes. */
+  /** Codecs created on demand when handlers run without functions, as in a unit test. */
   private final Map<Class<?>, ValueCodec> undeclared = new ConcurrentHashMap<>();
 
   /**
@@ -131,7 +135,10 @@ final class ExternalCallAdapter {
     }
   }
 
-  /** A call of a release that had a result handler still runs. Only its result is parked. */
+  /**
+   * A call stored by a release that had a result handler must still run under a release without
+   * that handler, so this method creates a missing codec. Only the result is then parked.
+   */
   private ValueCodec repliesTo(Object call) {
     ValueCodec known = replies.get(TypeIntrospection.classOf(call));
     return known == null ? newReplies(TypeIntrospection.classOf(call)) : known;

@@ -13,7 +13,11 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The handlers of a type by their classes, and the migrations of its classes. Immutable. */
+/**
+ * The immutable collection of everything that an application has registered on a {@code
+ * MachineType}: the handler for each class of command, query, event and result, the conditions of
+ * its lists, and its schema changes.
+ */
 record HandlerRegistry<E, S>(
     Map<Class<?>, CommandHandler<E, S, Object, ?>> commands,
     Map<Class<?>, BiFunction<S, Object, ?>> queries,

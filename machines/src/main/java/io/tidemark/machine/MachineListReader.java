@@ -23,7 +23,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntUnaryOperator;
 
-/** Reads a list from each partition in pages, and merges them. */
+/**
+ * Streams the IDs in a list, which is a secondary index of the state machines whose state meets a
+ * condition. Each partition indexes only its own state machines, so this client reads all
+ * partitions page by page and merges them into one sorted stream.
+ */
 record MachineListReader(StartedMachineType type, String list, String prefix, String after) {
   /** The pages of all partitions together have about this many IDs. */
   private static final int BUFFERED_IDS = 16_000;
@@ -88,8 +92,8 @@ record MachineListReader(StartedMachineType type, String list, String prefix, St
         .thenApply(ListPage::decode)
         .exceptionallyCompose(
             failure ->
-                FailureCauses.cause(failure) instanceof MachineException it
-                        && it.error() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
+                FailureCauses.cause(failure) instanceof MachineException rejected
+                        && rejected.error() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
                         && System.nanoTime() - beganAt < type.calls().timeout().toNanos()
                     ? Patterns.after(
                         FILL_PAUSE, type.system(), () -> page(route, last, limit, beganAt))

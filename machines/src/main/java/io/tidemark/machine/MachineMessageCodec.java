@@ -13,8 +13,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Serializes a type's messages and reads their results. Both use the receiver's codecs, because its
- * type declares the migrations. It finds a receiver at its first use, so types may form cycles.
+ * Serializes the commands that one state machine type sends to other state machines, and
+ * deserializes the replies.
+ *
+ * <p>Both directions use the receiving type's codecs, because that type declares the schema changes
+ * of its commands. A receiver is resolved on first use rather than at startup, so two types can
+ * send to each other.
  */
 final class MachineMessageCodec {
   private final CodecContext codec;

@@ -18,7 +18,12 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Turns calls to the machines of one type into calls of a session, and their results back. */
+/**
+ * Implements the client side of {@code MachineRef} for one state machine type. It serializes a
+ * command or query, chooses the partition from the state machine's ID, and passes the request to a
+ * {@link SessionClient}, which handles retries and failover. It then turns the response into a
+ * typed reply or a {@link MachineException}.
+ */
 final class MachineRequestSender {
   /** A watch asks again after this time, for as long as an outage lasts. */
   private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(30);
@@ -35,10 +40,10 @@ final class MachineRequestSender {
   private final MachineTypeLogic<?> logic;
   private final SessionClient client;
 
-  /** Null outside of the cluster, where a type declares nothing. */
+  /** The topic that this node expects. Null in a client outside the cluster. */
   private final @Nullable TopicDeclaration declared;
 
-  /** Why the last call was not routed. */
+  /** Describes the mismatch of partition counts that last prevented routing. */
   private volatile String conflict = "";
 
   MachineRequestSender(
@@ -156,8 +161,8 @@ final class MachineRequestSender {
   }
 
   /**
-   * Answers a query after a change at or above the position, or after some seconds. Empty after a
-   * time-out.
+   * Runs the query once the state machine has changed at or after the log position, or after a few
+   * seconds without a change. The result is empty after a timeout.
    */
   <R> CompletionStage<Optional<Reply<R>>> awaitChange(String id, Query<?, R> query, long position) {
     CompletableFuture<Reply<R>> result = new CompletableFuture<>();

@@ -28,7 +28,11 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the handlers of a type on serialized messages. */
+/**
+ * Adapts the typed handlers of a {@code MachineType} to the runtime, which handles commands, events
+ * and replies only in serialized form. It deserializes the input, finds the handler for its class,
+ * and serializes what the handler returns.
+ */
 final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   private record Failure(
       Reason reason,
@@ -80,11 +84,13 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
     var codecs =
         new ValueCodec.Factory(
             "machine type '%s'".formatted(name), handlers.changes(), codec.bindings());
-    for (Class<?> it : handlers.queries().keySet()) {
-      replies.put(it, codecs.replies(it, TypeIntrospection.replyOf(it, Query.class)));
+    for (Class<?> rawClass : handlers.queries().keySet()) {
+      replies.put(
+          rawClass, codecs.replies(rawClass, TypeIntrospection.replyOf(rawClass, Query.class)));
     }
-    for (Class<?> it : handlers.commands().keySet()) {
-      replies.put(it, codecs.replies(it, TypeIntrospection.replyOf(it, Command.class)));
+    for (Class<?> rawClass : handlers.commands().keySet()) {
+      replies.put(
+          rawClass, codecs.replies(rawClass, TypeIntrospection.replyOf(rawClass, Command.class)));
     }
     this.calls = codecs.calls(replies.keySet());
     this.operatorCommands = new OperatorCommandCodec(codecs, calls, handlers.operatorCommands());
@@ -147,7 +153,10 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
         || formerEmpty.stream().anyMatch(it -> equality.match(it.former(), restore(snapshot)));
   }
 
-  /** The state's equals may ignore a field. And the release before may have another empty state. */
+  /**
+   * Compares fields, because the state's {@code equals} may ignore data that a deletion would lose.
+   * It also prevents deletion while the previous version has a different empty state.
+   */
   @Override
   public boolean mayDelete(S state, int version) {
     return equality.match(state, empty)
@@ -175,12 +184,12 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
 
   /** Code without the handler cannot read the result, so a replica that has it may lead. */
   private RequestWithReply decode(ResultCommand result) {
-    RequestWithReply it =
+    RequestWithReply outcome =
         result.source().equals(ResultCommand.OUTSIDE)
             ? outside.decode(result)
             : messages.decode(result);
-    handlerOf(it);
-    return it;
+    handlerOf(outcome);
+    return outcome;
   }
 
   private ResultHandler<E, S, Object, Object> handlerOf(RequestWithReply result) {
@@ -237,10 +246,10 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   public Decision<S> decide(S state, Payload command, Context context) {
     Object message = decodeCall(command);
     Effects<E, S> effects = new Effects<>(context);
-    if (message instanceof RequestWithReply it) {
+    if (message instanceof RequestWithReply outcome) {
       Effect<E, S, Payload> effect =
-          handlerOf(it)
-              .apply(state, it.request(), it.reply(), effects)
+          handlerOf(outcome)
+              .apply(state, outcome.request(), outcome.reply(), effects)
               .thenReply(after -> Payload.NONE);
       effects.tally.requireAllIn(effect);
       return encode(effect.events, effect.actions, effect.reply);
@@ -271,14 +280,14 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
     Decision<S> all =
         new Decision<>(written, new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), reply);
     for (Effect.Action action : actions) {
-      if (action instanceof Effect.Timer it) {
-        Command<?, ?> later = it.command();
+      if (action instanceof Effect.Timer timer) {
+        Command<?, ?> later = timer.command();
         Payload command = later == null ? null : encodeCall(later);
-        all.timers().add(new Timer(it.key(), command, it.delayMs(), it.atMs()));
-      } else if (action instanceof Effect.Send it) {
-        all.messages().add(messages.encode(it, handlers.awaits(it.command())));
-      } else if (action instanceof Effect.ExternalCallAction it) {
-        all.calls().add(outside.encode(it.key(), it.call()));
+        all.timers().add(new Timer(timer.key(), command, timer.delayMs(), timer.atMs()));
+      } else if (action instanceof Effect.Send send) {
+        all.messages().add(messages.encode(send, handlers.awaits(send.command())));
+      } else if (action instanceof Effect.ExternalCallAction call) {
+        all.calls().add(outside.encode(call.key(), call.call()));
       } else {
         throw new IllegalArgumentException("unexpected " + action);
       }
@@ -307,7 +316,10 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
     return repliesTo(query).encode(find(handlers.queries(), "Query", query).apply(state, query));
   }
 
-  /** The codec should make this check needless. But a snapshot is rare, and final. */
+  /**
+   * Verifies the snapshot by reading it back. The codec should make that unnecessary, but a
+   * snapshot lets compaction delete the events, so a mistake would be permanent.
+   */
   @Override
   public Payload snapshot(S state) {
     Payload snapshot = states.encode(state);

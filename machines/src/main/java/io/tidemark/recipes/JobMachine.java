@@ -9,9 +9,12 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * The next run of one scheduled job. While that run fails, the machine has a timer that fails with
- * the same reason. So operators see and discard it like any parked timer. A second such timer
- * reports a run that is overdue.
+ * The state machine behind a {@code ScheduledJob}. It stores when the next run or retry is due, so
+ * that any node can continue the schedule.
+ *
+ * <p>The job's code runs outside this state machine. To make a failing run visible, the state
+ * machine starts a timer whose handler always throws with the run's error. Operators can then see
+ * and discard the run with the tools for failed timers. A second such timer reports an overdue run.
  */
 final class JobMachine {
   static final String TIMER = "run";
@@ -94,7 +97,7 @@ final class JobMachine {
   /** A plan, and the time that most nodes agree on. */
   record Seen(Plan plan, Instant now) {}
 
-  /** A command, because queries have no time. */
+  /** Reads the plan and the time. It is a command because query handlers have no clock. */
   record Look() implements Command<Plan, Seen> {}
 
   /** Has no effect unless the plan is the expected one; neither has {@link Fail}. */

@@ -25,7 +25,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a {@link LockClaim}, and shows its phase in a {@link FencedLock}. */
+/**
+ * Acquires, renews and finally releases a distributed lock for one caller. {@link LockClaim} makes
+ * the decisions, while this actor sends the commands to the lock's state machine, runs the renewal
+ * timer, and updates the {@link FencedLock} that the application holds.
+ */
 final class LockClaimActor {
   sealed interface Message {}
 
@@ -123,13 +127,13 @@ final class LockClaimActor {
     if (cause instanceof MachineException it && it.isOutcomeUnknown()) {
       claim.outcomeUnknown();
     }
-    claim.failed(passes(cause), lock.now());
+    claim.failed(isTransient(cause), lock.now());
     rejection = claim.phase() == Phase.ENDED ? cause : null;
   }
 
-  private static boolean passes(Throwable cause) {
-    return cause instanceof MachineException it
-        && (it.isOutcomeUnknown() || it.error().isRetriable());
+  private static boolean isTransient(Throwable cause) {
+    return cause instanceof MachineException rejected
+        && (rejected.isOutcomeUnknown() || rejected.error().isRetriable());
   }
 
   private Behavior<Message> after(Runnable input) {
@@ -203,7 +207,7 @@ final class LockClaimActor {
   }
 
   private void releaseFailed(Throwable cause, long retryUntil, Backoff pauses) {
-    boolean retries = passes(cause) && lock.now() < retryUntil;
+    boolean retries = isTransient(cause) && lock.now() < retryUntil;
     boolean isOverload = cause instanceof MachineException it && it.error() == ErrorCode.OVERLOADED;
     if (!retries || !isOverload || pauses.last() == LAST_PAUSE_MS) {
       lock.released.completeExceptionally(cause);

@@ -9,7 +9,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** The claims that one phase of an orderly stop releases. Thread-safe. */
+/**
+ * Releases the distributed locks that this process holds or waits for during one phase of Akka's
+ * coordinated shutdown, so that other nodes need not wait for them to expire. This class is
+ * thread-safe.
+ */
 final class OpenLockClaims {
   /** The whole cluster may be stopping. The claims then expire by themselves. */
   private static final long WAIT_SECONDS = 3;

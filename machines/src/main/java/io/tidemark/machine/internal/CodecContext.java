@@ -7,8 +7,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Where the codecs of a type find the application's classes, serializers and other types.
- * Thread-safe.
+ * Gives a state machine type what it needs from its node for serialization: the application's class
+ * loader, Akka's serializer bindings, and the other started types, whose codecs serialize the
+ * messages sent to them. This class is thread-safe.
  *
  * @param started the types of this node, by name
  */

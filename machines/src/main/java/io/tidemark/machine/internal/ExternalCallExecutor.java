@@ -5,7 +5,11 @@ import io.tidemark.machine.internal.core.timers.ExternalCallAttempts;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Runs the functions of one type's calls on the application's threads. */
+/**
+ * Supplies {@link ExternalCallAttempts} with a real clock, lock and thread pool, which a simulation
+ * replaces. The functions of external calls (side effects such as HTTP requests) may block, so they
+ * run on this pool instead of a partition's thread.
+ */
 public final class ExternalCallExecutor implements ExternalCallAttempts.Port {
   private final ElasticThreadPool pool;
 

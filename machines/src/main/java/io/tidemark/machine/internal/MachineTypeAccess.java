@@ -1,6 +1,10 @@
 package io.tidemark.machine.internal;
 
-/** Gives Tidemark's own modules the handlers of a {@code MachineType}, which its API hides. */
+/**
+ * Lets other Tidemark modules, such as the test kit, run the handlers of a {@code MachineType}
+ * without making them public API. {@code MachineType} registers an accessor here when its class is
+ * initialized. The parameters are {@code Object}s to avoid a package cycle.
+ */
 public final class MachineTypeAccess {
   /** As {@link #logicOf(Object, Object, CodecContext)}. */
   public interface Reader {
@@ -16,16 +20,16 @@ public final class MachineTypeAccess {
     reader = ofTypes;
   }
 
-  /** For a type whose calls never run. */
+  /** Returns the logic without functions for external calls, which therefore cannot run. */
   public static <S> MachineTypeLogic<S> logicOf(Object type, CodecContext codec) {
     return logicOf(type, null, codec);
   }
 
   /**
-   * Also adds the type to the codec's started ones.
+   * Returns the type's logic, and registers it in {@link CodecContext#started}.
    *
    * @param type a {@code MachineType} with states of type S
-   * @param calls its {@code Calls}
+   * @param calls its {@code ExternalCalls}, or null
    * @param <S> type of the state
    */
   @SuppressWarnings("unchecked")

@@ -5,7 +5,9 @@ import io.tidemark.machine.internal.core.model.Payload;
 import java.util.Set;
 
 /**
- * The logic of a type, with the serialization that its callers need. Each method may throw.
+ * Extends {@link MachineLogic}, through which a replica runs an application's handlers, with the
+ * serialization that clients need: writing requests, and reading replies and events. Every method
+ * may throw, because it can run application code.
  *
  * @param <S> type of the state
  */
@@ -16,7 +18,7 @@ public interface MachineTypeLogic<S> extends MachineLogic<S> {
    */
   record RequestWithReply(Object request, Object reply) {}
 
-  /** Reads a call to the outside. */
+  /** Deserializes the request of an external call. */
   Object decodeRequest(Payload request);
 
   /** Serializes a command or a query. */

@@ -9,7 +9,11 @@ import io.tidemark.machine.internal.core.model.MachineCall;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntUnaryOperator;
 
-/** Sends the commands of one outbox to the partitions of its type. */
+/**
+ * Reports an outbox's progress and failures to the partitions that it reads. An outbox publishes
+ * the events of a state machine type to another system. Each partition must know how far it has
+ * come, so that log compaction does not delete unpublished events.
+ */
 public record OutboxClient(RuntimeRequestSender calls, String name) {
   /** See {@link OutboxRequest.Action#HOLD}. */
   public CompletionStage<Long> hold(int partition, long offset) {

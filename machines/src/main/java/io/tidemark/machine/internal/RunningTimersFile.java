@@ -21,9 +21,12 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Consumer;
 
 /**
- * Names the running timers of a node in a mapped file. That needs no system call, and the kernel
- * keeps the names however the JVM ends. The next process only reports them, because a kill also
- * meets innocent timers. Thread-safe.
+ * Records in a file which state machine timers are currently executing on this node, so that the
+ * next start can name a timer whose handler crashed the JVM. This class is thread-safe.
+ *
+ * <p>The file is memory-mapped, so an update needs no system call and survives the death of the
+ * process. The next process only logs the names, because a timer may have been running by
+ * coincidence. An operator can then list the timer in {@code tidemark.paused-timers}.
  */
 public final class RunningTimersFile implements TimerCrashGuard {
   private static final String FILE = "running-timers";
@@ -33,16 +36,16 @@ public final class RunningTimersFile implements TimerCrashGuard {
   private static final String ALLOWED =
       "a list of TYPE/MACHINE/KEY; a * at the end matches any suffix";
 
-  private final List<String> held;
-  private final Deque<CharBuffer> free = new ConcurrentLinkedDeque<>();
+  private final List<String> pausedPatterns;
+  private final Deque<CharBuffer> freeSlots = new ConcurrentLinkedDeque<>();
 
   /**
    * @throws IllegalArgumentException if the setting is invalid
    */
   public RunningTimersFile(Config config, Path directory, Consumer<String> warn) {
-    held = config.getStringList(SETTING);
-    if (!held.stream().allMatch(it -> it.matches("(?s).*\\*|.+/.+/.+"))) {
-      new SettingsReader(config).fail(SETTING, held, ALLOWED);
+    pausedPatterns = config.getStringList(SETTING);
+    if (!pausedPatterns.stream().allMatch(it -> it.matches("(?s).*\\*|.+/.+/.+"))) {
+      new SettingsReader(config).fail(SETTING, pausedPatterns, ALLOWED);
     }
     Path file = directory.resolve(FILE);
     try {
@@ -73,20 +76,23 @@ public final class RunningTimersFile implements TimerCrashGuard {
 
   private void map(Path file) throws IOException {
     byte[] zeros = new byte[SLOTS * SLOT_CHARS * Character.BYTES];
-    // A mapped hole would fail on a full disk, and so would an older mapping after a truncation.
+    // Overwrite the file with zeros. Writing to a sparse mapping would fail on a full disk, and
+    // truncating the file would break an earlier mapping of it.
     Files.write(file, zeros, CREATE, WRITE);
     try (FileChannel channel = FileChannel.open(file, READ, WRITE)) {
       CharBuffer all = channel.map(FileChannel.MapMode.READ_WRITE, 0, zeros.length).asCharBuffer();
       for (int i = 0; i < SLOTS; i++) {
-        free.add(all.slice(i * SLOT_CHARS, SLOT_CHARS));
+        freeSlots.add(all.slice(i * SLOT_CHARS, SLOT_CHARS));
       }
     }
   }
 
   @Override
   public boolean holds(String name) {
-    for (String it : held) {
-      if (it.endsWith("*") ? name.regionMatches(0, it, 0, it.length() - 1) : name.equals(it)) {
+    for (String pattern : pausedPatterns) {
+      if (pattern.endsWith("*")
+          ? name.regionMatches(0, pattern, 0, pattern.length() - 1)
+          : name.equals(pattern)) {
         return true;
       }
     }
@@ -96,7 +102,7 @@ public final class RunningTimersFile implements TimerCrashGuard {
   /** An error leaves the name in the file, because Akka ends the JVM for it. */
   @Override
   public void run(String name, Runnable command) {
-    CharBuffer slot = free.poll();
+    CharBuffer slot = freeSlots.poll();
     if (slot == null) {
       command.run();
       return;
@@ -112,6 +118,6 @@ public final class RunningTimersFile implements TimerCrashGuard {
   }
 
   private void release(CharBuffer slot) {
-    free.push(slot.put(0, EMPTY, 0, slot.position()).clear());
+    freeSlots.push(slot.put(0, EMPTY, 0, slot.position()).clear());
   }
 }

@@ -13,7 +13,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 
-/** Sends the calls that the runtime of a type answers itself, without a handler. Thread-safe. */
+/**
+ * Sends the requests that a state machine partition answers without a command or query handler,
+ * such as reading a page of IDs or reporting an outbox's progress. It exposes the callback-based
+ * session client as a {@link CompletionStage}. This class is thread-safe.
+ */
 public record RuntimeRequestSender(
     Consumer<SessionOperation> client, Duration timeout, Errors errors) {
   /** Creates the exception of a failed call. */

@@ -6,7 +6,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of a {@code MachineSet} that its API hides.
+ * Gives other Tidemark packages access to the internals behind a public {@code MachineSet}: its
+ * handlers and codecs, its topic, and the client for its partitions. Features such as the outbox
+ * need these, but applications should not see them.
  *
  * @param declared null outside of the cluster
  */

@@ -7,8 +7,9 @@ import akka.actor.typed.TypedActorContext;
 import java.util.function.Supplier;
 
 /**
- * Lets an {@link Error} fail only a leader's actor. Akka would end the JVM for a missing class or
- * an overflow of the stack, and the election would carry that to each other node.
+ * Wraps an {@link Error} from the application actor that {@code LeaderElection} runs in an ordinary
+ * exception, so that only this actor fails. Akka would otherwise exit the JVM on a missing class or
+ * a stack overflow, and each newly elected node would crash in turn.
  */
 public final class FatalErrorInterceptor extends BehaviorInterceptor<Object, Object> {
   public FatalErrorInterceptor() {

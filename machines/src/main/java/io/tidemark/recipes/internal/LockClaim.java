@@ -7,14 +7,17 @@ import io.tidemark.recipes.internal.LockMachine.Acquire;
 import java.util.Optional;
 
 /**
- * One caller's claim to a lock, as a lease (Gray and Cheriton, 1989). A pure core. Times are
- * monotonic nanoseconds, and not negative.
+ * Decides, on the client, when to request or renew a distributed lock and for how long the caller
+ * may assume that it holds the lock. A claim is one caller's request, and goes from waiting to held
+ * to ended, or directly to ended.
  *
- * <p>Phases: waiting → held → ended, or waiting → ended.
+ * <p>A holder may lose contact with the cluster, so the lock is a lease (Gray and Cheriton, 1989):
+ * the claim gives up shortly before the cluster would expire it. This class does no I/O, and
+ * receives the time as non-negative monotonic nanoseconds.
  *
- * <p>Invariant: before {@link #heldUntil}, the {@link LockMachine} has granted the lock to no other
- * claim. This requires that the speeds of the clocks differ by less than a tenth. Only a forced
- * release of a longer claim than {@link LockMachine#GRACE} can break it.
+ * <p>Invariant: before {@link #heldUntil}, the {@link LockMachine} grants the lock to no other
+ * claim, provided that clock rates differ by less than a tenth. The only exception is the forced
+ * release of a claim whose time to live exceeds {@link LockMachine#GRACE}.
  */
 public class LockClaim {
   public static final long NEVER = Long.MAX_VALUE;
@@ -27,7 +30,10 @@ public class LockClaim {
   /** The holder stops earlier than the lock's timer fires, by this fraction of the time. */
   private static final int MARGIN = 10;
 
-  /** For a claim that does not wait. An outage explains one late grant. */
+  /**
+   * A claim that does not queue gives up after this many grants have expired in transit. A single
+   * one may be due to an outage.
+   */
   private static final int MAX_LATE_GRANTS = 2;
 
   public enum Phase {

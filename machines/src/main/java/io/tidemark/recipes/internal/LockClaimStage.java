@@ -10,11 +10,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stage on which a caller waits for a claim, or one that depends on it. If the caller stops
- * waiting, the claim ends. It would otherwise be renewed for ever, and nobody could release it.
+ * The future on which a caller waits for a distributed lock. If the caller gives up, for example by
+ * cancelling this future or putting a timeout on a derived one, the claim (its request for the
+ * lock) is released. The lock would otherwise be granted later and renewed forever, with nobody to
+ * release it.
  *
- * <p>Invariant: only a wait that has not delivered its result ends the claim. So a time-out on the
- * work under the lock does not take the lock from that work.
+ * <p>Invariant: only giving up before the grant is delivered ends the claim, so a timeout on the
+ * work under the lock does not take the lock away from that work.
  */
 public final class LockClaimStage<T> extends CompletableFuture<T> {
   /**

@@ -12,12 +12,14 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * One lock: a queue of claims, of which the first holds it. Each claim has a timer that removes it,
- * and each renewal restarts that timer. So a dead waiter leaves the queue as a dead holder does.
+ * The replicated state machine behind one distributed lock. Its state is a queue of claims
+ * (requests for the lock), of which the first is the holder. Each claim has an expiry timer that
+ * its owner restarts by renewing, so crashed holders and waiters both leave the queue.
  *
- * <p>Invariant: a claim that got a token stays first for its time to live, counted from when its
- * command ran, unless it is released or revoked. The token is the revision of the grant, so tokens
- * rise.
+ * <p>Invariant: a claim that got a fencing token stays first for its time to live, counted from
+ * when its command ran, unless it is released or revoked. The token is the revision (the
+ * ever-increasing log position) of the grant, so each holder's token exceeds those of its
+ * predecessors.
  */
 public final class LockMachine {
   public static final long NO_TOKEN = 0;

@@ -9,8 +9,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The waiting claims of one process. Those of one lock share a watch, so a hand-over wakes only the
- * next holder. Thread-safe.
+ * Notifies the callers in this process that wait for a distributed lock when it is their turn. All
+ * waiters for one lock share a single subscription to its current holder, so a handover costs one
+ * notification and wakes only the next holder. This class is thread-safe.
  */
 public final class LockWaiters {
   private static final class Watch {

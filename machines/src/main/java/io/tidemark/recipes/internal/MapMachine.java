@@ -6,7 +6,11 @@ import io.tidemark.machine.Query;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** One key of a map. Its revision is that of its last write. */
+/**
+ * The state machine behind {@code ReplicatedMap}, with one instance per map key. It stores the
+ * serialized value and the revision (the ever-increasing log position) of the last write, which
+ * conditional writes compare to implement compare-and-set.
+ */
 public final class MapMachine {
   /** The revision of a key without a value, and the reply to a write whose condition is false. */
   public static final long ABSENT = 0;

@@ -16,9 +16,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Stores values as machines do, for a replicated map. A value comes back as it was, or writing
- * throws an {@link IllegalArgumentException}. So does reading, unless the class and its migrations
- * explain each stored field. Thread-safe.
+ * Serializes the values of a {@code ReplicatedMap} with the state machines' JSON codec, which never
+ * drops data silently. Writing throws an {@link IllegalArgumentException} if the value could not be
+ * restored exactly. Reading throws if the stored fields do not match the class and its declared
+ * schema changes. This class is thread-safe.
  *
  * <p>The bytes are the class's name and version, a space, and JSON.
  *
@@ -34,7 +35,8 @@ public final class StrictJsonSerializer<V> implements Serializer<V>, Deserialize
   /**
    * @param migrations oldest first
    * @param <V> type of the values
-   * @throws IllegalArgumentException when the class cannot be stored, or a migration does not fit
+   * @throws IllegalArgumentException when the class cannot be stored, or a schema change does not
+   *     fit
    */
   public static <V> StrictJsonSerializer<V> of(Class<V> type, SchemaChange... migrations) {
     return of(type, List.of(), migrations);

@@ -31,11 +31,15 @@ import java.util.stream.Stream;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * The classes with a binding in Akka's serialization. Such a serializer promises nothing, so each
- * value makes a round trip. Thread-safe.
+ * Stores a state machine's values with an Akka serializer instead of Tidemark's JSON, if the
+ * application has bound their class in {@code serialization-bindings}. This class is thread-safe.
  *
- * <p>A value's label is "ID:FIELDS:MANIFEST", with the serializer's ID and a hash of the class's
- * fields. Only a serializer with manifests of its own has the last part.
+ * <p>Such a serializer might silently lose data, and replicas would then compute different states.
+ * Every value is therefore read back and compared when it is written.
+ *
+ * <p>The bytes are labelled "ID:FIELDS:MANIFEST". ID identifies the serializer, and FIELDS is a
+ * hash that reveals later changes to the class's fields. MANIFEST is empty unless the serializer is
+ * a {@link SerializerWithStringManifest}.
  */
 public final class AkkaSerializerBindings {
   private static final int MAX_MANIFEST_LENGTH = 500;
@@ -69,7 +73,7 @@ public final class AkkaSerializerBindings {
     return loader;
   }
 
-  /** Returns null for JSON. */
+  /** Returns the bound serializer, or null if the class is stored as JSON. */
   Serializer of(Class<?> type) {
     if (akka == null) {
       return null;
@@ -112,7 +116,10 @@ public final class AkkaSerializerBindings {
         ByteBuffer.wrap(bytes));
   }
 
-  /** A caller chooses neither the serializer, nor by the manifest another class. */
+  /**
+   * Validates a label from a client, which could otherwise select any serializer, or name any class
+   * in the manifest, and have the node instantiate it.
+   */
   void checkCaller(String label, Class<?> type, SchemaHistory changes) {
     String[] parts = label.split(":", 3);
     Serializer bound = of(type);
@@ -136,7 +143,8 @@ public final class AkkaSerializerBindings {
   }
 
   /**
-   * The classes that its words could stand for, alone or beside the declared class. It loads none.
+   * Returns the existing classes that the manifest could name, either in full or relative to the
+   * declared class. No class is loaded.
    */
   private Stream<String> classesIn(Manifest manifest) {
     String outer = manifest.type().getName().replaceFirst("[^.$]*\\$?$", "");

@@ -17,8 +17,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Refuses steps that give stored bytes another meaning. Nothing records a migration, so a release
- * that has lost these steps would read other values, and could not notice it.
+ * Rejects, at startup, a schema change after which old and new JSON look alike but mean different
+ * things, such as converting {@code amount} from euros to cents without renaming it.
+ *
+ * <p>Schema changes exist only in the application's code. If a later release dropped such a
+ * declaration, it would read old records as wrong values without any error. The check compares
+ * field names and, where these do not decide, reads generated samples with and without the change.
  */
 final class AmbiguousSchemaChangeCheck {
   private static final int SAMPLES = 8;
@@ -48,10 +52,10 @@ final class AmbiguousSchemaChangeCheck {
         if (!line.contains(step.type())) {
           continue;
         }
-        if (step instanceof SchemaChangeStep.Converted it) {
-          line.add(it.from());
+        if (step instanceof SchemaChangeStep.Converted conversion) {
+          line.add(conversion.from());
         }
-        if (isSilent(
+        if (isSilentlyMisread(
             type, before.get(first), before.get(last + 1), all.subList(first, all.size()))) {
           throw new CodecException(
               "code without the steps for %s from version %s would read older data as other values; give a field or constant with a new meaning or unit a new name",
@@ -61,7 +65,7 @@ final class AmbiguousSchemaChangeCheck {
     }
   }
 
-  private static boolean isSilent(
+  private static boolean isSilentlyMisread(
       Class<?> type,
       JsonFormatResolver with,
       JsonFormatResolver without,
@@ -92,11 +96,13 @@ final class AmbiguousSchemaChangeCheck {
   }
 
   private static Stream<String> constantsOf(SchemaChangeStep step) {
-    if (step instanceof SchemaChangeStep.RenamedField it && EnumConstants.isEnum(it.type())) {
-      return Stream.concat(Stream.of(it.from()), JsonSampleGenerator.constantsOf(it.type()));
+    if (step instanceof SchemaChangeStep.RenamedField rename
+        && EnumConstants.isEnum(rename.type())) {
+      return Stream.concat(
+          Stream.of(rename.from()), JsonSampleGenerator.constantsOf(rename.type()));
     }
-    return step instanceof SchemaChangeStep.Converted it
-        ? JsonSampleGenerator.constantsOf(it.from())
+    return step instanceof SchemaChangeStep.Converted conversion
+        ? JsonSampleGenerator.constantsOf(conversion.from())
         : Stream.empty();
   }
 }

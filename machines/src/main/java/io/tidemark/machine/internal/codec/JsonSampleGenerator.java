@@ -15,7 +15,11 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Invents the JSON of one stored value. The same number gives the same one. */
+/**
+ * Generates example JSON for one of the application's classes. {@code AmbiguousSchemaChangeCheck}
+ * uses examples to test schema changes, and operators get them as templates for commands. The
+ * output is deterministic, and varies with the sample number.
+ */
 final class JsonSampleGenerator implements JsonFormat.Sampler {
   /** In place of a sample's number, this always takes the first choice. */
   private static final int TEMPLATE = -1;
@@ -101,7 +105,7 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
     }
   }
 
-  /** Neighbours get different choices. */
+  /** Varies the choice from field to field, so that a sample reveals swapped fields. */
   @Override
   public Optional<String> oneOf(Stream<String> choices) {
     List<String> all = choices.toList();

@@ -11,10 +11,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Writes and reads the states of a type. Thread-safe.
+ * Serializes the states of one state machine type for snapshots, and detects a snapshot from a
+ * release that used another state class. This class is thread-safe.
  *
- * <p>Only the empty state shows their declared type. So a state of another kind, as in a machine of
- * {@code Object}, is stored with a mark. Without it, that state is of a release with another type.
+ * <p>Generics are erased, so the expected kind of state (a map, a set, a number and so on) is
+ * inferred from the initial, empty state. A type declared with {@code Object} can legitimately hold
+ * other kinds, and those are written with the prefix "~". A different kind without that prefix is
+ * rejected, instead of causing a {@code ClassCastException} in a handler.
  */
 public final class StateCodec {
   private static final String MARK = "~";

@@ -34,14 +34,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Writes and reads one kind of a machine's values, such as its events. Thread-safe.
+ * Serializes one category of a state machine type's values, such as its events or its commands.
+ * This class is thread-safe.
  *
- * <p>It writes each value in the oldest version that holds it without loss. So an older release
- * reads all values that do not use what it lacks, and no writer needs to know its readers.
+ * <p>During a rolling upgrade or after a rollback, older releases read what newer ones wrote. Each
+ * value is therefore written in the oldest schema version that loses no information. If version 2
+ * adds a field with the default 0, a value with 0 in that field is still written as version 1.
  *
- * <p>A payload's type is the name of the class, which is empty if the declared type implies it.
- * From version 2, '@' and the version follow. For one of Akka's serializers, '#' and a label
- * follow.
+ * <p>{@link Payload#type} holds the class's name, unless the declared type implies it. From version
+ * 2 on, '@' and the version follow. If an Akka serializer is used, '#' and its label follow.
  */
 public final class ValueCodec {
   private static final Payload NULL = new Payload("-", LengthPrefixedList.NONE);
@@ -59,8 +60,8 @@ public final class ValueCodec {
     final String owner;
     private final SchemaHistory changes;
     private final AkkaSerializerBindings bindings;
-    private final Map<Integer, JsonFormatResolver> ofCallers = new TreeMap<>();
-    private final Map<Integer, JsonFormatResolver> ofNodes = new TreeMap<>();
+    private final Map<Integer, JsonFormatResolver> untrustedFormats = new TreeMap<>();
+    private final Map<Integer, JsonFormatResolver> trustedFormats = new TreeMap<>();
 
     /**
      * @param owner for errors, such as "machine type 'show'"
@@ -80,11 +81,11 @@ public final class ValueCodec {
     }
 
     private void add(int version) {
-      ofCallers.put(
+      untrustedFormats.put(
           version,
           new JsonFormatResolver(
               changes.after(version), PolymorphicFormat.Others.STANDARD, bindings.loader()));
-      ofNodes.put(
+      trustedFormats.put(
           version,
           new JsonFormatResolver(
               changes.after(version), PolymorphicFormat.Others.ALL, bindings.loader()));
@@ -92,10 +93,13 @@ public final class ValueCodec {
 
     /** Returns the formats for untrusted JSON that has the fields of the current classes. */
     JsonFormatResolver newestForCallers() {
-      return ofCallers.get(Collections.max(ofCallers.keySet()));
+      return untrustedFormats.get(Collections.max(untrustedFormats.keySet()));
     }
 
-    /** A change must never be ignored. */
+    /**
+     * Rejects a schema change that would have no effect, for example on a class with its own
+     * serializer.
+     */
     private void check(SchemaChangeStep change) {
       Class<?> type = change.type();
       if (!changes.ofContent(type).contains(change)) {
@@ -108,11 +112,11 @@ public final class ValueCodec {
       }
       if (changes.ofFields(type).contains(change)
           && !EnumConstants.isEnum(type)
-          && !(ofNodes.get(changes.version()).ofCase(TypeIntrospection.of(type))
+          && !(trustedFormats.get(changes.version()).ofCase(TypeIntrospection.of(type))
               instanceof ObjectFormat)) {
         throw new CodecException("%s is not stored by its fields; use convert", type.getName());
       }
-      ofNodes.values().forEach(it -> it.of(TypeIntrospection.of(type)));
+      trustedFormats.values().forEach(it -> it.of(TypeIntrospection.of(type)));
     }
 
     /** Commands or queries. Their bytes can name only declared and standard classes. */
@@ -167,10 +171,12 @@ public final class ValueCodec {
           "the reply to " + call.getSimpleName(), false, declared, PolymorphicFormat.Others.ALL);
     }
 
-    /** Values that callers write for each other. */
+    /**
+     * Returns a codec for untrusted values that clients store, such as those of a replicated map.
+     */
     public ValueCodec values(Class<?> type) {
       if (TypeIntrospection.isAbstract(type)) {
-        ofCallers.get(1).of(TypeIntrospection.of(type));
+        untrustedFormats.get(1).of(TypeIntrospection.of(type));
       }
       return declared(
           "a value",
@@ -204,7 +210,7 @@ public final class ValueCodec {
         PolymorphicFormat.Others others) {
       List<Version> versions = new ArrayList<>();
       try {
-        (isOfCallers ? ofCallers : ofNodes)
+        (isOfCallers ? untrustedFormats : trustedFormats)
             .forEach(
                 (number, formats) -> {
                   PolymorphicFormat cases = formats.cases(declared, others);

@@ -27,14 +27,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs commands on a leader, and appends all effects of each in one group (E1). It lives for one
- * epoch.
+ * Runs state machine commands on a partition's leader. It calls the application's handlers, checks
+ * size and memory limits, and appends the resulting events, timers, messages and external calls as
+ * one group of records that commits atomically (E1). An instance lives for one leader epoch, and
+ * owns the components that only a leader needs.
  *
- * <p>Invariant: all of the application's code for a command runs before its first record is
- * appended. So a command that fails has changed nothing (M14).
+ * <p>Invariant: a command's handlers all run before its first record is appended, so a command that
+ * fails has changed nothing (M14).
  */
 public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S> {
-  /** For a tombstone, a mark or the beginning of a snapshot, which follow a command's events. */
+  /**
+   * Space reserved after a command's events for a tombstone, the ID of the last accepted message,
+   * or the first record of a snapshot.
+   */
   public static final int RESERVE_BYTES = 4 << 10;
 
   /** With so much pending or parked work, clients cannot add more. */
@@ -44,10 +49,10 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
   private static final int FAN_OUT_ACTIONS = 10;
 
   /** The keys of the runtime's own timers begin with it. */
-  private static final String RESERVED = "tidemark.";
+  private static final String RESERVED_KEY_PREFIX = "tidemark.";
 
   final MachineWriter<S> writer;
-  final TimerScheduler due;
+  final TimerScheduler scheduler;
   final MessageSender sender;
   final MessageReceiver receiver;
   final MachineInspector<S> inspections;
@@ -57,7 +62,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
   private final MachineStore<S> store;
   private final ReplicatedStateLog log;
   private final TimerAndMessageRunner<S> runner;
-  private final DeletedMachineEraser<S> erasure;
+  private final DeletedMachineEraser<S> eraser;
   private final long firstRevision;
 
   CommandExecutor(MachineHostComponents<S> parts, ReplicatedStateLog log) {
@@ -68,12 +73,12 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     this.log = log;
     this.firstRevision = host.hosting().firstRevision();
     this.writer = new MachineWriter<>(logic, host, log, parts.problems);
-    this.erasure = new DeletedMachineEraser<>(parts, writer, log);
-    this.runner = new TimerAndMessageRunner<>(parts, this, erasure, log);
-    this.due = new TimerScheduler(host, log, parts.stopwatch, parts.timers, runner);
+    this.eraser = new DeletedMachineEraser<>(parts, writer, log);
+    this.runner = new TimerAndMessageRunner<>(parts, this, eraser, log);
+    this.scheduler = new TimerScheduler(host, log, parts.clusterTime, parts.timers, runner);
     this.sender = new MessageSender(parts.sender, log);
     PendingWorkSearch search =
-        new PendingWorkSearch(parts.timers, due, parts.outgoing, sender, log);
+        new PendingWorkSearch(parts.timers, scheduler, parts.outgoing, sender, log);
     this.inspections = new MachineInspector<>(host, logic, store, search);
     this.receiver = new MessageReceiver(host, log, parts.marks, sender, runner);
   }
@@ -82,7 +87,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
   public MachineState<S> newest(String id) {
     MachineState<S> tip = writer.find(id);
     if (tip != null && store.isSpoiled(tip)) {
-      // It can be loaded when its records are committed.
+      // A handler has mutated this state. It can be reloaded once its records are committed.
       return null;
     }
     tip = tip == null ? parts.findCommitted(id) : tip;
@@ -107,7 +112,8 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     List<MachineLogic.Message> messages = messagesOf(outcome, received);
     long bytes = bytesOf(tip.id(), outcome, key) + sender.checkedBytesOf(tip.id(), messages);
     requireStepFits(bytes, changes.size() + messages.size());
-    // Clients are refused first. Otherwise, work that fills the memory would never leave it.
+    // Limits apply to clients first. Timers and messages must keep running when memory is full,
+    // because that is how their memory is freed.
     boolean isOfClient = fired == null && received == null;
     if (isOfClient && !messages.isEmpty()) {
       requireRoom();
@@ -115,17 +121,17 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     } else if (messages.size() > 1) {
       parts.outgoing.requireOverdraft(sender.size(), "pending");
     }
-    if (isOfClient && !changes.isEmpty() && changes.stream().anyMatch(due::addsCall)) {
+    if (isOfClient && !changes.isEmpty() && changes.stream().anyMatch(scheduler::addsCall)) {
       requireRoom();
     }
     requireIndexRoom(tip, outcome, isOfClient);
-    // A deletion frees more than its key takes.
+    // Allow a deletion even if memory is full, since it frees more than its idempotency key takes.
     if (key != null && !(outcome.isEmpty() && tip.offset() >= 0)) {
       parts.keys.requireRoom();
     }
     if (!changes.isEmpty()) {
-      due.requireUnusedCallKeys(changes);
-      due.requireRoom(changes);
+      scheduler.requireUnusedCallKeys(changes);
+      scheduler.requireRoom(changes);
     }
     MachineState<S> after = append(tip, outcome);
     sender.append(tip.id(), messages);
@@ -135,7 +141,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
       room = parts.keys.append(key, command, outcome.reply(), room, log);
     }
     if (outcome.isEmpty()) {
-      erasure.appendTombstone(tip.id());
+      eraser.appendTombstone(tip.id());
     } else if (outcome.deletion() == Deletion.LATER) {
       writer.abandonSnapshot(tip.id());
     } else if (!outcome.events().isEmpty()) {
@@ -159,7 +165,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     }
   }
 
-  /** The result follows the handler's own messages (E5). */
+  /** Returns the handler's messages, followed by the reply if the sender awaits one (E5). */
   private List<MachineLogic.Message> messagesOf(Outcome<S> outcome, ReceivedMessage received) {
     if (received == null || received.envelope().role() != MessageEnvelope.Role.REQUEST) {
       return outcome.messages();
@@ -225,11 +231,12 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     }
     List<TimerRecord> changes = new ArrayList<>();
     for (MachineLogic.Timer timer : decision.timers()) {
-      if (MachineCall.checked("key of a timer", timer.key()).startsWith(RESERVED)) {
+      if (MachineCall.checked("key of a timer", timer.key()).startsWith(RESERVED_KEY_PREFIX)) {
         throw new IllegalArgumentException(
-            "the key '%.50s' of a timer must not begin with '%s'".formatted(timer.key(), RESERVED));
+            "the key '%.50s' of a timer must not begin with '%s'"
+                .formatted(timer.key(), RESERVED_KEY_PREFIX));
       }
-      TimerRecord change = new TimerRecord(tip.id(), timer, parts.stopwatch.read());
+      TimerRecord change = new TimerRecord(tip.id(), timer, parts.clusterTime.read());
       changes.add(timer.command() == null ? change.endedAs(ExternalCallEnding.CANCELLED) : change);
     }
     if (!decision.calls().isEmpty()) {
@@ -240,9 +247,9 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
               + "/"
               + host.partition().partition();
       changes.addAll(
-          ExternalCallRecords.of(decision.calls(), context, origin, parts.stopwatch.read()));
+          ExternalCallRecords.of(decision.calls(), context, origin, parts.clusterTime.read()));
     }
-    Deletion deletion = states.isEmpty() ? Deletion.NONE : erasure.plan(after, changes);
+    Deletion deletion = states.isEmpty() ? Deletion.NONE : eraser.plan(after, changes);
     ByteBuffer reply = MachineReply.of(decision.reply().apply(after.state()));
     List<ListRecord> entries = List.of();
     if (!states.isEmpty()) {
@@ -253,7 +260,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
         decision.events(), states, deletion, entries, changes, decision.messages(), reply);
   }
 
-  /** A character takes at most 3 bytes. */
+  /** Returns an upper bound for the records' size, assuming 3 bytes of UTF-8 per character. */
   private long bytesOf(String id, Outcome<S> outcome, ByteBuffer key) {
     long perRecord = MachineRecords.RECORD_BYTES + 3L * id.length();
     long bytes = outcome.reply().remaining();
@@ -279,14 +286,14 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     for (int i = 0; i < outcome.events().size(); i++) {
       tip = writer.appendEvent(tip, outcome.events().get(i), outcome.states().get(i));
     }
-    outcome.timers().forEach(due::append);
+    outcome.timers().forEach(scheduler::append);
     parts.lists.append(outcome.entries());
     return tip;
   }
 
   @Override
   public void appendTimer(TimerRecord change) {
-    due.append(change);
+    scheduler.append(change);
   }
 
   @Override
@@ -299,16 +306,17 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     return sender.discard(
         type,
         (id, failure) ->
-            due.append(
-                TimerRecord.ofFailure(id, failure, log.nextOffset(), parts.stopwatch.read())));
+            scheduler.append(
+                TimerRecord.ofFailure(id, failure, log.nextOffset(), parts.clusterTime.read())));
   }
 
   void afterApply() {
     sender.afterApply();
-    due.afterApply();
+    scheduler.afterApply();
     if (parts.parkedMessages.size() > 0) {
-      // If a queue waited for the tick, a busy sender would never let it end.
-      due.fireDue();
+      // Drain parked messages now. At one batch per tick, a busy sender could refill the queue
+      // forever.
+      scheduler.fireDue();
     }
     receiver.resume();
   }
@@ -321,15 +329,15 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     parts.keys.removeExpired(log);
     receiver.timePassed();
     if (runner.mayFire()) {
-      due.timePassed();
-      long dueMs = Math.min(due.nextDelayEnd(), parts.keys.nextExpiry());
-      parts.stopwatch.checkpointIfDue(dueMs, log);
+      scheduler.timePassed();
+      long dueMs = Math.min(scheduler.nextDelayEnd(), parts.keys.nextExpiry());
+      parts.clusterTime.checkpointIfDue(dueMs, log);
     }
   }
 
   void close() {
     writer.close();
-    due.close();
+    scheduler.close();
     sender.close();
     receiver.close();
   }

@@ -13,11 +13,15 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Removes the records of deleted machines (M10). A tombstone must wait while a higher version needs
- * the events (M17), or the release before has another empty state.
+ * Writes the tombstone that lets log compaction erase a deleted state machine. A state machine
+ * counts as deleted when it returns to its initial, empty state (M10).
  *
- * <p>Invariant: such a machine has a timer until a tombstone, or a complete snapshot that began
- * after the deletion, is in the log.
+ * <p>Around an upgrade or rollback, the tombstone may have to wait: a newer release might compute a
+ * non-empty state from the same events (M17), or the previous release might have a different empty
+ * state. The leader then starts an internal timer that tries again.
+ *
+ * <p>Invariant: a postponed deletion has a timer until the log contains a tombstone, or a complete
+ * snapshot that began after the deletion.
  */
 record DeletedMachineEraser<S>(
     MachineHostComponents<S> parts, MachineWriter<S> writer, ReplicatedStateLog log) {
@@ -36,7 +40,10 @@ record DeletedMachineEraser<S>(
     LATER
   }
 
-  /** For the state after a step's events. If its deletion must wait, it adds the timer. */
+  /**
+   * Decides whether a command has deleted its state machine, and adds a timer if the tombstone must
+   * wait.
+   */
   Deletion plan(MachineState<S> after, List<TimerRecord> timers) {
     if (!isEmpty(after)) {
       return Deletion.NONE;
@@ -55,7 +62,7 @@ record DeletedMachineEraser<S>(
             new Payload(command, LengthPrefixedList.NONE),
             delayMs,
             -1);
-    return new TimerRecord(id, timer, parts.stopwatch.read());
+    return new TimerRecord(id, timer, parts.clusterTime.read());
   }
 
   private boolean isEmpty(MachineState<S> tip) {
@@ -107,9 +114,10 @@ record DeletedMachineEraser<S>(
       Runnable erased =
           () -> timers.accept(isEmpty ? timer(id, ID, RETRY_ID_MS) : fired.cancellation());
       if (hasEvents) {
-        // A large snapshot may get no turn, or lose its leader.
+        // Keep a timer, because a large snapshot may be postponed, or interrupted by a failover.
         timers.accept(timer(id, EVENTS, RETRY_EVENTS_MS));
-        // The size of its past says nothing about an empty machine.
+        // Reset the sizes, or a long history would make the empty state look like a large
+        // snapshot.
         writer.snapshot(isEmpty ? tip.withSizes(0, 0) : tip, parts.host.maxBytes() / 2, erased);
       } else {
         erased.run();

@@ -16,8 +16,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Reads the log on behalf of one request from an operator. Every callback runs as a step of a
- * query, so an exception fails only that request and not the partition.
+ * Reads a partition's log asynchronously for an operator who inspects a state machine or its failed
+ * work. Callbacks run under the runtime's error handling for queries, so an exception fails only
+ * the operator's request and not the whole partition.
  *
  * @param answer ends the request
  */

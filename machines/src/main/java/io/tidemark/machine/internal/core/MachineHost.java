@@ -42,8 +42,12 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * The machines of one type on one replica. It replicates events, not commands: only the leader runs
- * command handlers.
+ * Hosts all state machines of one type on one replica of a partition. This is the entry point
+ * through which the replication layer delivers committed records, client requests, clock ticks and
+ * leadership changes, and it dispatches each to the responsible component.
+ *
+ * <p>Only the leader runs command handlers, through a {@link CommandExecutor}. Followers apply the
+ * resulting events as they commit, so they can take over without replaying the log.
  *
  * @param <S> type of the state
  */
@@ -55,10 +59,10 @@ public final class MachineHost<S> implements ReplicatedState {
   private final MachineLogic<S> logic;
   private final ReplicatedStateContext host;
   private final MachineStore<S> store;
-  private final MachineOutboxCompactionLimits holds;
+  private final MachineOutboxCompactionLimits outboxLimits;
 
-  /** Null unless it leads. */
-  private CommandExecutor<S> steps;
+  /** Null unless this replica is the leader. */
+  private CommandExecutor<S> executor;
 
   private long earlierSnapshots;
 
@@ -78,7 +82,7 @@ public final class MachineHost<S> implements ReplicatedState {
     this.logic = logic;
     this.host = host;
     this.store = parts.store;
-    this.holds = new MachineOutboxCompactionLimits(host);
+    this.outboxLimits = new MachineOutboxCompactionLimits(host);
   }
 
   @Override
@@ -90,18 +94,18 @@ public final class MachineHost<S> implements ReplicatedState {
     char kind = MachineRecords.kindOf(record.key());
     if (attachment != null) {
       store.set((MachineState<S>) attachment);
-      steps.writer.committed((MachineState<S>) attachment);
+      executor.writer.committed((MachineState<S>) attachment);
     } else if (kind == EmptyStateHistory.KIND) {
       store.empty.apply(record);
     } else if (kind == 0) {
       store.apply(record);
     } else if (kind == TimerRecord.KIND) {
       TimerIndexEntry ended = parts.timers.apply(record);
-      if (steps != null) {
-        steps.due.committed(record, ended);
+      if (executor != null) {
+        executor.scheduler.committed(record, ended);
       }
-    } else if (kind == PendingMessages.KIND && steps != null) {
-      steps.sender.committed(record);
+    } else if (kind == PendingMessages.KIND && executor != null) {
+      executor.sender.committed(record);
     } else if (kind == PendingMessages.KIND) {
       parts.outgoing.apply(record);
     } else if (kind == AcceptedMessageIds.KIND) {
@@ -111,11 +115,11 @@ public final class MachineHost<S> implements ReplicatedState {
     } else if (kind == ListRecord.KIND) {
       parts.lists.apply(record);
     } else if (kind == MachineOutboxCompactionLimits.KIND) {
-      holds.apply(record);
+      outboxLimits.apply(record);
     } else if (kind == IdempotencyKeyRecord.KIND) {
       parts.keys.apply(record);
     } else if (kind == MonotonicClusterTime.KIND) {
-      parts.stopwatch.apply(record);
+      parts.clusterTime.apply(record);
     } else {
       throw NewerFormatException.ofKind("record of a machine", kind);
     }
@@ -124,8 +128,8 @@ public final class MachineHost<S> implements ReplicatedState {
   @Override
   public void afterApply() {
     store.afterApply();
-    if (steps != null) {
-      steps.afterApply();
+    if (executor != null) {
+      executor.afterApply();
     }
   }
 
@@ -133,27 +137,27 @@ public final class MachineHost<S> implements ReplicatedState {
   public void lead(ReplicatedStateLog log) {
     store.setLeading(true);
     store.empty.lead(log, host.maxBytes() - CommandExecutor.RESERVE_BYTES);
-    parts.stopwatch.setLeading(true);
-    steps = new CommandExecutor<>(parts, log);
-    parts.succession.lead(
-        id -> Optional.ofNullable(steps.newest(id)).ifPresent(steps.writer::repair));
-    parts.lists.lead(log, steps::newest);
-    holds.lead(log);
+    parts.clusterTime.setLeading(true);
+    executor = new CommandExecutor<>(parts, log);
+    parts.handoff.lead(
+        id -> Optional.ofNullable(executor.newest(id)).ifPresent(executor.writer::repair));
+    parts.lists.lead(log, executor::newest);
+    outboxLimits.lead(log);
   }
 
   @Override
   public void stepDown() {
     parts.fullest.stepDown();
-    earlierSnapshots += steps.writer.snapshots();
-    steps.close();
-    steps = null;
+    earlierSnapshots += executor.writer.snapshots();
+    executor.close();
+    executor = null;
     parts.parkedMessages.stepDown();
     store.setLeading(false);
-    parts.succession.stepDown();
-    parts.stopwatch.setLeading(false);
+    parts.handoff.stepDown();
+    parts.clusterTime.setLeading(false);
     parts.keys.stepDown();
     parts.lists.stepDown();
-    holds.stepDown();
+    outboxLimits.stepDown();
   }
 
   private MachineCall decode(ByteBuffer bytes) {
@@ -169,9 +173,9 @@ public final class MachineHost<S> implements ReplicatedState {
     try {
       MachineCall call = decode(bytes);
       if (call.operation() == MachineOperation.OUTBOX) {
-        return holds.run(call);
+        return outboxLimits.run(call);
       } else if (call.operation() == MachineOperation.DISCARD_MESSAGES) {
-        return steps.discardMessagesTo(call.key());
+        return executor.discardMessagesTo(call.key());
       } else if (call.operation() == MachineOperation.OPERATOR_COMMAND) {
         Payload json = call.message();
         call =
@@ -180,7 +184,7 @@ public final class MachineHost<S> implements ReplicatedState {
                 call.key(),
                 MachineFailure.guarded(() -> logic.readOperatorCommand(json)));
       } else if (call.operation() != MachineOperation.HANDLE) {
-        return steps.due.change(call);
+        return executor.scheduler.change(call);
       }
       ByteBuffer key = IdempotencyKeyRecord.nameOf(call);
       if (key != null && parts.keys.mayBeUsed(key)) {
@@ -193,10 +197,10 @@ public final class MachineHost<S> implements ReplicatedState {
       if (full != null) {
         throw new MachineFailure(ErrorCode.DISK_FULL, full);
       }
-      MachineState<S> tip = parts.succession.holds(call) ? null : steps.newest(call.id());
-      return tip == null ? null : steps.run(tip, call.message(), null, null, key);
+      MachineState<S> tip = parts.handoff.holds(call) ? null : executor.newest(call.id());
+      return tip == null ? null : executor.run(tip, call.message(), null, null, key);
     } catch (MachineFailure e) {
-      if (parts.succession.seek(e)) {
+      if (parts.handoff.seek(e)) {
         return null;
       }
       parts.commands++;
@@ -216,7 +220,7 @@ public final class MachineHost<S> implements ReplicatedState {
       MachineCall call = decode(command);
       ByteBuffer key = IdempotencyKeyRecord.nameOf(call);
       if (key == null || !parts.keys.mayBeUsed(key)) {
-        steps.newest(call.id());
+        executor.newest(call.id());
       }
     } catch (MachineFailure e) {
       // The command fails when it is its turn.
@@ -228,19 +232,19 @@ public final class MachineHost<S> implements ReplicatedState {
     ByteBuffer reply;
     try {
       MachineCall call = decode(bytes);
-      boolean inspects = call.operation() == MachineOperation.INSPECT && steps != null;
+      boolean inspects = call.operation() == MachineOperation.INSPECT && executor != null;
       if (call.operation() == MachineOperation.LIST) {
         answer.accept(parts.lists.page(call));
         return;
-      } else if (call.operation() == MachineOperation.FIND_PARKED && steps != null) {
-        steps.inspections.findParked(call, answer);
+      } else if (call.operation() == MachineOperation.FIND_PARKED && executor != null) {
+        executor.inspections.findParked(call, answer);
         return;
-      } else if (call.operation() == MachineOperation.DESCRIBE && steps != null) {
+      } else if (call.operation() == MachineOperation.DESCRIBE && executor != null) {
         answer.accept(
             MachineReply.of(MachineFailure.guarded(() -> MachineTypeDescription.encode(logic))));
         return;
       } else if (call.operation() != MachineOperation.HANDLE && !inspects) {
-        answer.accept(steps == null ? null : steps.due.list(call));
+        answer.accept(executor == null ? null : executor.scheduler.list(call));
         return;
       }
       MachineState<S> tip = parts.findCommitted(call.id());
@@ -250,13 +254,13 @@ public final class MachineHost<S> implements ReplicatedState {
         }
         return;
       } else if (inspects) {
-        steps.inspections.start(tip, call, answer);
+        executor.inspections.start(tip, call, answer);
         return;
       }
       reply = answer(tip, call.message());
     } catch (MachineFailure e) {
       // A follower may have older code than the leader, or lack the machine's state.
-      reply = steps == null || parts.succession.seek(e) ? null : e.reply();
+      reply = executor == null || parts.handoff.seek(e) ? null : e.reply();
     }
     answer.accept(reply);
   }
@@ -270,7 +274,7 @@ public final class MachineHost<S> implements ReplicatedState {
 
   @Override
   public void delivered(ByteBuffer delivery, Consumer<SessionResponse> answer) {
-    steps.receiver.delivered(delivery, answer);
+    executor.receiver.delivered(delivery, answer);
   }
 
   @Override
@@ -278,9 +282,9 @@ public final class MachineHost<S> implements ReplicatedState {
     if (FormerLeaderAttempts.isQuestion(question)) {
       // A replica that still takes itself for the leader may start further attempts.
       answer.accept(
-          steps == null ? parts.timers.formerAttempts.answer(question, host.maxBytes()) : null);
+          executor == null ? parts.timers.formerAttempts.answer(question, host.maxBytes()) : null);
     } else {
-      parts.succession.asked(question, answer);
+      parts.handoff.asked(question, answer);
     }
   }
 
@@ -299,26 +303,26 @@ public final class MachineHost<S> implements ReplicatedState {
     parts.attempts.timePassed();
     parts.keys.timePassed();
     parts.problems.timePassed();
-    parts.succession.timePassed();
+    parts.handoff.timePassed();
     parts.lists.timePassed();
-    if (steps != null) {
-      steps.timePassed();
+    if (executor != null) {
+      executor.timePassed();
     }
   }
 
   @Override
   public boolean isDueSoon() {
-    return steps != null && (steps.due.isDueSoon() || steps.sender.isDueSoon());
+    return executor != null && (executor.scheduler.isDueSoon() || executor.sender.isDueSoon());
   }
 
   @Override
   public void epochAt(int leaderEpoch, long offset) {
-    holds.epochAt(leaderEpoch, offset);
+    outboxLimits.epochAt(leaderEpoch, offset);
   }
 
   @Override
   public long compactionLimit(long applied) {
-    return holds.compactionLimit(applied);
+    return outboxLimits.compactionLimit(applied);
   }
 
   /** The committed IDs of a list, for simulations; null unless it is filled. */
@@ -328,23 +332,23 @@ public final class MachineHost<S> implements ReplicatedState {
 
   /** The listed parked work, for simulations. It is empty unless this replica leads. */
   public List<ParkedWorkEntry> parkedWork() {
-    return steps == null ? List.of() : steps.due.parked.entries();
+    return executor == null ? List.of() : executor.scheduler.parked.entries();
   }
 
-  /** Virtual time may jump this far. It is −1 unless this replica leads. */
+  /** Returns how far a simulated clock can advance before a timer is due, or −1 on a follower. */
   public long msToNextTimer() {
-    return steps == null ? -1 : steps.due.msToNext();
+    return executor == null ? -1 : executor.scheduler.msToNext();
   }
 
   @Override
   public boolean mayRunExternalCalls() {
     // An idle leader counts too, because it can start an attempt before the next heartbeat.
-    return steps == null ? !parts.timers.formerAttempts.isEmpty() : parts.attempts.isInUse();
+    return executor == null ? !parts.timers.formerAttempts.isEmpty() : parts.attempts.isInUse();
   }
 
   @Override
   public boolean isHealthy() {
-    return parts.succession.isFitToLead() && (steps != null || !store.hasUnchecked());
+    return parts.handoff.isFitToLead() && (executor != null || !store.hasUnchecked());
   }
 
   @Override
@@ -360,44 +364,44 @@ public final class MachineHost<S> implements ReplicatedState {
         store.inMemory(),
         parts.timers.size() - parts.timers.calls.size() - (int) parts.parkedMessages.size(),
         parts.timers.parked(),
-        steps == null ? null : steps.due.parked.oldest(),
-        steps == null ? List.of() : steps.due.parked.causes(),
+        executor == null ? null : executor.scheduler.parked.oldest(),
+        executor == null ? List.of() : executor.scheduler.parked.causes(),
         parts.commands,
         parts.failedCommands,
-        earlierSnapshots + (steps == null ? 0 : steps.writer.snapshots()),
+        earlierSnapshots + (executor == null ? 0 : executor.writer.snapshots()),
         store.divergences(),
         host.isCaughtUp() ? parts.problems.unavailable() : 0,
         parts.problems.shown(),
-        steps == null
+        executor == null
             ? new MessagesStatus(parts.outgoing.size(), parts.parkedMessages.size(), 0, Map.of())
-            : steps.sender.status(parts.parkedMessages.size()),
-        parts.timers.calls.status(parts.stopwatch.read()));
+            : executor.sender.status(parts.parkedMessages.size()),
+        parts.timers.calls.status(parts.clusterTime.read()));
   }
 
   @Override
   public void writeCheckpoint(CheckpointWriter out) {
     store.writeCheckpoint(out);
-    parts.stopwatch.writeCheckpoint(out);
+    parts.clusterTime.writeCheckpoint(out);
     parts.timers.writeCheckpoint(out);
     parts.parkedMessages.writeCheckpoint(out);
     parts.outgoing.writeCheckpoint(out);
     parts.marks.writeCheckpoint(out);
     parts.keys.writeCheckpoint(out);
     parts.lists.writeCheckpoint(out);
-    holds.writeCheckpoint(out);
+    outboxLimits.writeCheckpoint(out);
   }
 
   @Override
   public void readCheckpoint(CheckpointReader in) {
     store.readCheckpoint(in);
-    parts.stopwatch.readCheckpoint(in);
+    parts.clusterTime.readCheckpoint(in);
     parts.timers.readCheckpoint(in);
     parts.parkedMessages.readCheckpoint(in);
     parts.outgoing.readCheckpoint(in);
     parts.marks.readCheckpoint(in);
     parts.keys.readCheckpoint(in);
     parts.lists.readCheckpoint(in);
-    holds.readCheckpoint(in);
+    outboxLimits.readCheckpoint(in);
   }
 
   @Override

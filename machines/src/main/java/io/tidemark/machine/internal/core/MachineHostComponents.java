@@ -20,7 +20,11 @@ import io.tidemark.machine.internal.core.timers.MachineTimers;
 import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
 import java.util.UUID;
 
-/** The parts of a {@link MachineHost} that outlast a leadership, and that its leaders use. */
+/**
+ * Creates and holds the components that a {@link MachineHost} needs as both follower and leader,
+ * such as the committed states and the indexes of timers and messages. They survive leadership
+ * changes, and are passed together to the leader-only classes, which are recreated in every epoch.
+ */
 public final class MachineHostComponents<S> {
   /** The key of the timer that erases a machine whose deletion had to wait. */
   static final String ERASE_TIMER = "tidemark.erase";
@@ -29,8 +33,8 @@ public final class MachineHostComponents<S> {
   public final ReplicatedStateContext host;
   final MachineProblems problems;
   public final MachineStore<S> store;
-  final LeadershipHandoff succession;
-  final MonotonicClusterTime stopwatch;
+  final LeadershipHandoff handoff;
+  final MonotonicClusterTime clusterTime;
   final FullestMachineTracker fullest;
   final MachineTimers timers;
   final TimerCrashGuard guard;
@@ -56,15 +60,15 @@ public final class MachineHostComponents<S> {
     this.host = host;
     this.problems = new MachineProblems(host);
     this.store = new MachineStore<>(logic, host, problems, salt);
-    this.succession = new LeadershipHandoff(logic, host, store, problems);
+    this.handoff = new LeadershipHandoff(logic, host, store, problems);
     this.lists = new MachineLists<>(logic, host, store, problems);
-    this.stopwatch = new MonotonicClusterTime(host);
+    this.clusterTime = new MonotonicClusterTime(host);
     this.fullest = new FullestMachineTracker(host.memory(MemoryCategory.INDEXES));
-    this.timers = new MachineTimers(stopwatch, host.memory(MemoryCategory.TIMERS), salt);
-    this.keys = new IdempotencyKeys(logic, host, stopwatch, salt);
+    this.timers = new MachineTimers(clusterTime, host.memory(MemoryCategory.TIMERS), salt);
+    this.keys = new IdempotencyKeys(logic, host, clusterTime, salt);
     this.outgoing = new PendingMessages(host.memory(MemoryCategory.TIMERS));
     this.parkedMessages =
-        new ParkedMessages(timers, stopwatch, host.memory(MemoryCategory.TIMERS), salt);
+        new ParkedMessages(timers, clusterTime, host.memory(MemoryCategory.TIMERS), salt);
     this.sender =
         new MessageChannel.Sender(
             logic.name(), host, outgoing, host.memory(MemoryCategory.WRITES), marks);

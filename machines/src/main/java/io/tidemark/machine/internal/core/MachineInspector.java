@@ -19,9 +19,13 @@ import java.util.Queue;
 import java.util.function.Consumer;
 
 /**
- * Answers an operator's requests for a {@link MachineView} or a {@link ParkedWorkPage} on a leader
- * (E15). Both have to read the log, so only a few requests run at a time. A view notes the state
- * and the pending work at one commit, and shows nothing that is committed later.
+ * Serves the dashboard's and the command line's requests to inspect a state machine ({@link
+ * MachineView}) or to list failed timers, messages and external calls ({@link ParkedWorkPage}). It
+ * runs on the partition's leader, and admits only a few requests at a time because they read the
+ * log.
+ *
+ * <p>A view is consistent: it shows the state and the pending work as of one committed offset
+ * (E15).
  */
 final class MachineInspector<S> {
   private static final int MAX_RUNNING = 2;

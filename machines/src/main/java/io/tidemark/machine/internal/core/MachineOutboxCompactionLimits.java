@@ -26,11 +26,18 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 
-/** How far each outbox has published a partition. The cleaner stays below all of them (E14). */
+/**
+ * Keeps log compaction from deleting events that an outbox has not yet published to an external
+ * system. A snapshot normally makes a state machine's earlier events removable.
+ *
+ * <p>Each outbox reports the offset that it has reached, and the leader stores it in the
+ * partition's log, together with any event at which the outbox is stuck. Every replica compacts
+ * only below the lowest of these offsets (E14).
+ */
 final class MachineOutboxCompactionLimits {
   static final char KIND = 'h';
 
-  private static final int MAX_HOLDS = 1_000;
+  private static final int MAX_OUTBOXES = 1_000;
 
   /**
    * @param failsAt the offset of the last event that has failed; −1 for none
@@ -52,7 +59,7 @@ final class MachineOutboxCompactionLimits {
   private final MemoryAccount memory;
   private final Map<ByteBuffer, OutboxLimit> committed = new HashMap<>();
 
-  /** With uncommitted changes; null unless it leads, as is the log. */
+  /** The limits including uncommitted changes. Like the log, this is null on a follower. */
   private Map<ByteBuffer, OutboxLimit> newest;
 
   private ReplicatedStateLog log;
@@ -79,7 +86,7 @@ final class MachineOutboxCompactionLimits {
           LengthPrefixedList.copyOf(key),
           new OutboxLimit(in.number(), in.number(), in.text(), in.number() != 0));
     }
-    memory.report(CapacityLimit.OUTBOXES, (double) committed.size() / MAX_HOLDS);
+    memory.report(CapacityLimit.OUTBOXES, (double) committed.size() / MAX_OUTBOXES);
   }
 
   long compactionLimit(long applied) {
@@ -99,14 +106,14 @@ final class MachineOutboxCompactionLimits {
   }
 
   ByteBuffer run(MachineCall call) {
-    OutboxRequest asked = MachineFailure.parsed(() -> OutboxRequest.of(call));
-    ByteBuffer key = MachineRecords.key(KIND, "", asked.outbox());
+    OutboxRequest request = MachineFailure.parsed(() -> OutboxRequest.of(call));
+    ByteBuffer key = MachineRecords.key(KIND, "", request.outbox());
     OutboxLimit old = newest.getOrDefault(key, OutboxLimit.NEW);
     String event =
-        UUID.nameUUIDFromBytes(asked.event().getBytes(StandardCharsets.UTF_8)).toString();
-    long offset = Math.min(asked.offset(), log.nextOffset());
+        UUID.nameUUIDFromBytes(request.event().getBytes(StandardCharsets.UTF_8)).toString();
+    long offset = Math.min(request.offset(), log.nextOffset());
     long reply =
-        switch (asked.action()) {
+        switch (request.action()) {
           case HOLD -> {
             long held = Math.max(old.offset(), offset);
             write(
@@ -118,9 +125,10 @@ final class MachineOutboxCompactionLimits {
           }
           case RESUME -> {
             write(key, old);
-            // After a loss of records, it continues where the histories part. After a loss of the
-            // group's offsets, the events below the hold are out already.
-            var end = epochs.endOffsetFor(asked.epoch(), offset);
+            // If the log has lost records, resume where the histories diverge. If the consumer
+            // group has lost its offsets, skip the events below the limit, which are already
+            // published.
+            var end = epochs.endOffsetFor(request.epoch(), offset);
             yield Math.max(
                 old.offset(), end.isDefined() ? Math.min(offset, end.endOffset()) : offset);
           }
@@ -142,17 +150,17 @@ final class MachineOutboxCompactionLimits {
     return MachineReply.of(new Payload("", new FieldWriter().number(reply).toBuffer()));
   }
 
-  /** Null removes the hold. */
-  private void write(ByteBuffer key, OutboxLimit hold) {
-    if (Objects.equals(hold, newest.get(key))) {
+  /** Appends an outbox's new compaction limit, or a tombstone if the limit is null. */
+  private void write(ByteBuffer key, OutboxLimit limit) {
+    if (Objects.equals(limit, newest.get(key))) {
       return;
     }
-    if (newest.size() >= MAX_HOLDS && !newest.containsKey(key)) {
+    if (newest.size() >= MAX_OUTBOXES && !newest.containsKey(key)) {
       throw new MachineFailure(
-          ErrorCode.INVALID_REQUEST, "allowed are %s outboxes; remove one".formatted(MAX_HOLDS));
+          ErrorCode.INVALID_REQUEST, "allowed are %s outboxes; remove one".formatted(MAX_OUTBOXES));
     }
-    newest.compute(key, (it, old) -> hold);
-    log.append(key.duplicate(), hold == null ? null : hold.value(), List.of(), null);
+    newest.compute(key, (it, old) -> limit);
+    log.append(key.duplicate(), limit == null ? null : limit.value(), List.of(), null);
   }
 
   void writeCheckpoint(CheckpointWriter out) {

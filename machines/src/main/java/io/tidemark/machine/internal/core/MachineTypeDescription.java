@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a state machine type has declared for operators. It comes from a leader, because the node
- * that serves the dashboard need not have the application's classes.
+ * Tells the dashboard which lists (secondary indexes) a state machine type has, and which commands
+ * operators may send to it. The description comes from a partition's leader, because the node that
+ * serves the dashboard need not have the application's classes.
  *
  * @param commands a JSON template for each operator command, by the command's name
  */

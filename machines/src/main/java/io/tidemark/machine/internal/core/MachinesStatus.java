@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The machines of one type on one replica.
+ * The counters and current problems that one partition replica reports about its state machines,
+ * for metrics, the dashboard and the status command.
  *
  * @param machines those with events; an empty machine does not count
  * @param parked timers, calls and messages that have failed (M19); only a leader knows them

@@ -8,20 +8,29 @@ import io.tidemark.machine.internal.core.model.Payload;
 import java.nio.ByteBuffer;
 
 /**
- * A command of an outbox to one partition. The reply is a number.
+ * A request by which an outbox, which publishes state machine events to an external system, reports
+ * its progress or a failing event to a partition's leader. The progress becomes a compaction limit,
+ * which protects unpublished events. The reply is a number whose meaning depends on the {@link
+ * Action}.
  *
  * @param event names an event for operators; empty for none
  */
 public record OutboxRequest(Action action, String outbox, long offset, int epoch, String event) {
   /** Calls carry the name of the constant. */
   public enum Action {
-    /** Raises the hold to the offset, and returns the hold. A negative offset removes it. */
+    /**
+     * Raises the compaction limit to the offset and returns the limit. A negative offset removes
+     * it.
+     */
     HOLD,
     /** Returns where to continue after a commit of the offset, with the leader epoch before it. */
     RESUME,
     /** Notes that the event at the offset fails. Returns 1 if an operator has skipped it. */
     FAIL,
-    /** Returns 0 unless the outbox fails at this event. */
+    /**
+     * Marks the event as skipped and returns 1, or returns 0 if the outbox is not stuck at this
+     * event.
+     */
     SKIP
   }
 

@@ -10,7 +10,9 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Some of a partition's parked work, oldest first.
+ * One page of the reply to an operator who lists a partition's parked work, oldest first. Parked
+ * work consists of timers, messages and external calls that have failed and are kept until a retry
+ * succeeds or an operator discards them.
  *
  * @param next the offset after which the next page begins; −1 if this is the last page
  * @param until the {@link Request#until} for the following pages

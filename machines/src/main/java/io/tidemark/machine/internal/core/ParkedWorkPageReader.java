@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Queue;
 
 /**
- * Builds one {@link ParkedWorkPage}. The leader's heap has only offsets, so it reads each record.
+ * Builds one page of an operator's listing of parked (failed) timers, messages and external calls.
+ * The leader's index of these items holds only log offsets, so this class reads their records one
+ * after another until the {@link ParkedWorkPage} is full.
  */
 final class ParkedWorkPageReader {
   private final InspectionReader log;

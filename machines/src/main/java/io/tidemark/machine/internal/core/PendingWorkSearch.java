@@ -26,7 +26,11 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.TreeSet;
 
-/** Finds the committed timers, calls and messages of one machine on a leader (E15). */
+/**
+ * Finds the unfinished timers, external calls and messages of one state machine, so that an
+ * operator can see what it is waiting for (E15). The leader's indexes contain only hashes of IDs,
+ * so the search returns candidates that must be confirmed by reading their log records.
+ */
 record PendingWorkSearch(
     MachineTimers timers,
     TimerScheduler due,
@@ -75,7 +79,7 @@ record PendingWorkSearch(
   }
 
   /**
-   * What the heap has of some work.
+   * What is known about a pending item before its record is read.
    *
    * @param target the receiving type of a sent message; null for all that is stored as a timer
    * @param isListed whether the progress has the reason of the latest failure
@@ -94,15 +98,15 @@ record PendingWorkSearch(
       }
       if (target != null) {
         MessageEnvelope sent = MessageEnvelope.read(record.value());
-        Payload it = sent.payload();
+        Payload payload = sent.payload();
         return Optional.of(
                 new Work(
                     "message to",
                     "",
                     target,
                     sent.to(),
-                    it.type(),
-                    StoredValueFormatter.ofCommand(it),
+                    payload.type(),
+                    StoredValueFormatter.ofCommand(payload),
                     since(record, progress.reason())))
             .filter(work -> sent.from().equals(id));
       }

@@ -22,7 +22,9 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Picks one state machine's records out of a partition's log, and describes them for its timeline.
+ * Turns log records into entries of a state machine's timeline, the history that operators see of
+ * its events, timers, messages and external calls. A partition's log interleaves many state
+ * machines, so this class also filters out the work of the others.
  */
 final class TimelineEntryDecoder {
   private static final int MAX_REMEMBERED = 1_000;

@@ -21,7 +21,8 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Builds one page of a state machine's timeline from the records that the log still holds.
+ * Builds one page of a state machine's timeline, the history that operators see of its events,
+ * timers, messages and external calls, from the records that the log still holds.
  *
  * <p>Events link to their predecessors, but nothing leads to finished calls, fired timers or
  * delivered messages, and the partition may be far too large to scan. Those records are usually

@@ -19,9 +19,16 @@ import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
 import io.tidemark.machine.internal.core.timers.TimerScheduler;
 import java.nio.ByteBuffer;
 
-/** Runs a leader's commands that have no caller: those of timers and messages. */
+/**
+ * Runs, on a partition's leader, the commands that come from due timers or from other state
+ * machines rather than from clients.
+ *
+ * <p>No client is waiting to be told about a failure, so a command that fails is parked: it is kept
+ * in the log and retried. Commands run under the {@link TimerCrashGuard}, which lets an operator
+ * identify and pause one that crashes the JVM.
+ */
 final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageReceiver.Runner {
-  /** Decides and appends. */
+  /** The operations of {@code CommandExecutor} that this class needs. */
   interface Leader<S> {
     /** Starts to load the machine, and returns null, if it is not in the heap. */
     MachineState<S> newest(String id);
@@ -45,16 +52,16 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
 
   private final MachineHostComponents<S> parts;
   private final Leader<S> leader;
-  private final DeletedMachineEraser<S> erasure;
+  private final DeletedMachineEraser<S> eraser;
   private final ReplicatedStateLog log;
   private final ParkedMessages parked;
 
   TimerAndMessageRunner(
       MachineHostComponents<S> parts,
       Leader<S> leader,
-      DeletedMachineEraser<S> erasure,
+      DeletedMachineEraser<S> eraser,
       ReplicatedStateLog log) {
-    this.erasure = erasure;
+    this.eraser = eraser;
     this.parts = parts;
     this.leader = leader;
     this.log = log;
@@ -110,7 +117,7 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
       parked.removeFirst(timer.id(), key, log);
     } else if (key.equals(MachineHostComponents.ERASE_TIMER)) {
       parts.guard.requireAllowed(nameOf(timer.id(), key));
-      erasure.finish(leader.newest(timer.id()), timer, leader::appendTimer);
+      eraser.finish(leader.newest(timer.id()), timer, leader::appendTimer);
     } else {
       run(timer.id(), key, timer.timer().command(), timer.cancellation(), null);
     }
@@ -118,7 +125,7 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
 
   @Override
   public void cannotAttempt(MachineFailure failure) {
-    parts.succession.seek(failure);
+    parts.handoff.seek(failure);
   }
 
   @Override
@@ -142,7 +149,7 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
                 result.request(),
                 discarded("result of the message"));
         leader.appendTimer(
-            TimerRecord.ofFailure(timer.id(), failure, log.nextOffset(), parts.stopwatch.read()));
+            TimerRecord.ofFailure(timer.id(), failure, log.nextOffset(), parts.clusterTime.read()));
       }
     }
   }
@@ -164,9 +171,9 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
   }
 
   private boolean tryToRun(ReceivedMessage message) {
-    MessageEnvelope it = message.envelope();
+    MessageEnvelope envelope = message.envelope();
     try {
-      run(it.to(), ParkedMessages.NAME, it.payload(), null, message);
+      run(envelope.to(), ParkedMessages.NAME, envelope.payload(), null, message);
       return true;
     } catch (MachineFailure e) {
       // Its timer tries again at once, and reports the failure.
@@ -183,7 +190,7 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
     } catch (MachineFailure e) {
       parts.commands++;
       parts.failedCommands++;
-      parts.succession.seek(e);
+      parts.handoff.seek(e);
       throw e;
     }
   }

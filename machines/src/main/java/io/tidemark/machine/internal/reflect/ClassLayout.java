@@ -19,7 +19,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Where the objects of a class have their contents, for a fingerprint.
+ * Caches how to traverse the objects of a class by reflection: as a number, as a collection, field
+ * by field, and so on. {@code StateFingerprint} and {@code HeapSizeEstimator} walk application
+ * states very often, so each class is analyzed only once.
  *
  * @param parts for FIELDS and PRODUCT, sorted by name
  */
@@ -87,7 +89,7 @@ record ClassLayout(Kind kind, List<Part> parts) {
       Pattern.compile(
           "(java|javax|jdk|sun|scala|akka|org.apache|org.joda|io.vavr|com.google|.*protobuf\\w*)[.].*");
 
-  private static final ClassValue<ClassLayout> SHAPES =
+  private static final ClassValue<ClassLayout> LAYOUTS =
       new ClassValue<>() {
         @Override
         protected ClassLayout computeValue(Class<?> type) {
@@ -98,7 +100,7 @@ record ClassLayout(Kind kind, List<Part> parts) {
       };
 
   static ClassLayout of(Class<?> type) {
-    return SHAPES.get(type);
+    return LAYOUTS.get(type);
   }
 
   boolean hasCasesIn(String field) {
@@ -124,17 +126,17 @@ record ClassLayout(Kind kind, List<Part> parts) {
     if (HAS_STABLE_TEXT.matcher(type.getName()).matches()) {
       return Kind.TEXT;
     }
-    return lineOf(type).anyMatch(it -> IS_OF_LIBRARY.matcher(it.getName()).matches())
+    return hierarchyOf(type).anyMatch(it -> IS_OF_LIBRARY.matcher(it.getName()).matches())
         ? Kind.HIDDEN
         : kind;
   }
 
-  private static Stream<Class<?>> lineOf(Class<?> type) {
+  private static Stream<Class<?>> hierarchyOf(Class<?> type) {
     return Stream.<Class<?>>iterate(type, it -> it != Object.class, Class::getSuperclass);
   }
 
   private static List<Part> partsOf(Class<?> type) {
-    return lineOf(type)
+    return hierarchyOf(type)
         .flatMap(it -> Stream.of(it.getDeclaredFields()))
         .filter(DataFields::holdsData)
         .filter(it -> !it.isSynthetic() && !it.isAnnotationPresent(JsonIgnore.class))
@@ -145,14 +147,16 @@ record ClassLayout(Kind kind, List<Part> parts) {
   }
 
   private static boolean holdsCases(Type type) {
-    if (type instanceof ParameterizedType it) {
-      return holdsCases(it.getRawType())
-          || Stream.of(it.getActualTypeArguments()).anyMatch(ClassLayout::holdsCases);
+    if (type instanceof ParameterizedType generic) {
+      return holdsCases(generic.getRawType())
+          || Stream.of(generic.getActualTypeArguments()).anyMatch(ClassLayout::holdsCases);
     }
-    return type instanceof Class<?> it
-        && (it.isArray()
-            ? holdsCases(it.componentType())
-            : !it.isEnum() && !IS_OF_LIBRARY.matcher(it.getName()).matches() && isSealed(it));
+    return type instanceof Class<?> rawClass
+        && (rawClass.isArray()
+            ? holdsCases(rawClass.componentType())
+            : !rawClass.isEnum()
+                && !IS_OF_LIBRARY.matcher(rawClass.getName()).matches()
+                && isSealed(rawClass));
   }
 
   private static boolean isSealed(Class<?> type) {

@@ -4,7 +4,11 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.stream.Stream;
 
-/** The fields that count. The codec and the fingerprint must agree on them. */
+/**
+ * Decides which fields of an application's class hold data, as opposed to constants and caches.
+ * Serialization and state hashing share this rule, because a state restored from a snapshot would
+ * otherwise have a different hash and appear to have diverged.
+ */
 public final class DataFields {
   private DataFields() {}
 

@@ -12,7 +12,11 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Estimates the heap that a state takes. The first elements of a collection stand for all. */
+/**
+ * Estimates the heap size of a state machine's state by reflection, so that a replica knows when to
+ * passivate states. To bound the cost, it visits a limited number of objects, and extrapolates from
+ * the first elements of each collection.
+ */
 public final class HeapSizeEstimator {
   private static final int OBJECT_BYTES = 16;
   private static final int FIELD_BYTES = 8;
@@ -22,7 +26,7 @@ public final class HeapSizeEstimator {
   private static final int MAX_DEPTH = 32;
   private static final long MAX_BYTES = 1L << 36;
 
-  /** Of objects to their serialized form. */
+  /** The assumed ratio of heap size to serialized size. */
   private static final int USUAL_RATIO = 4;
 
   private int left = MAX_VALUES;
@@ -63,14 +67,14 @@ public final class HeapSizeEstimator {
   }
 
   private long contentOf(Object value) {
-    // The most frequent values need no look-up.
-    if (value instanceof String it) {
-      return NODE_BYTES + text(it);
+    // The most frequent values need no lookup of their layout.
+    if (value instanceof String pattern) {
+      return NODE_BYTES + text(pattern);
     } else if (value instanceof Number) {
       return FIELD_BYTES;
     }
-    ClassLayout shape = ClassLayout.of(value.getClass());
-    return switch (shape.kind()) {
+    ClassLayout layout = ClassLayout.of(value.getClass());
+    return switch (layout.kind()) {
       case HIDDEN -> skipped();
       case BOOLEAN, ENUM -> 0;
       case NUMBER, INSTANT, DATE -> FIELD_BYTES;
@@ -85,7 +89,7 @@ public final class HeapSizeEstimator {
           visit(((Map.Entry<?, ?>) value).getKey()) + visit(((Map.Entry<?, ?>) value).getValue());
       case SCALA_COLLECTION ->
           collection(CollectionConverters.asJavaCollection((scala.collection.Iterable<?>) value));
-      case PRODUCT, FIELDS -> fields(value, shape.parts());
+      case PRODUCT, FIELDS -> fields(value, layout.parts());
     };
   }
 

@@ -16,11 +16,13 @@ import java.util.stream.IntStream;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * A hash of a state's contents, at a bounded cost (M16). Events store it, so it must never change.
+ * Hashes the contents of a state machine's state, to detect nondeterministic event handlers and
+ * states that are modified in place. The leader stores the hash with each event, and followers
+ * compare their own with it (M16). The algorithm is thus part of the storage format and must not
+ * change. To bound the cost, a large collection contributes only its size.
  *
- * <p>Invariant: the same contents give the same hash in each JVM. It does not depend on the order
- * of sets, maps or fields, or on the classes of collections. A field that is null, zero or empty
- * does not count. Of a collection that is too large to visit, only the size counts.
+ * <p>Invariant: equal contents give the same hash in every JVM, regardless of collection classes
+ * and of the order of sets, maps and fields. Fields that are null, zero or empty do not contribute.
  */
 public final class StateFingerprint {
   /** A machine with more events has a snapshot, and replicas compare all of that. */
@@ -32,7 +34,7 @@ public final class StateFingerprint {
   private static final int MAX_DEPTH = 32;
 
   /** How many more values it may visit. */
-  private int left;
+  private int budget;
 
   private int depth;
 
@@ -44,7 +46,7 @@ public final class StateFingerprint {
   private final ValueConverters converters;
 
   private StateFingerprint(int values, ValueConverters converters) {
-    left = values;
+    budget = values;
     this.converters = converters;
   }
 
@@ -76,11 +78,11 @@ public final class StateFingerprint {
 
   /** Returns false if the next value must be left out. */
   private boolean takeValue() {
-    if (left <= 0 || depth == MAX_DEPTH) {
+    if (budget <= 0 || depth == MAX_DEPTH) {
       hasSkipped = true;
       return false;
     }
-    left--;
+    budget--;
     return true;
   }
 
@@ -103,7 +105,10 @@ public final class StateFingerprint {
     return instant(time.toInstant()) + time.getZone().getId().hashCode();
   }
 
-  /** Most values are texts and whole numbers, and finding a shape costs more than their hash. */
+  /**
+   * Handles strings and integers first, because looking up their layout costs more than hashing
+   * them.
+   */
   private int hashOf(Object value) {
     if (value instanceof String text) {
       return text.hashCode();
@@ -112,16 +117,16 @@ public final class StateFingerprint {
     } else if (value instanceof Integer number) {
       return whole(number);
     }
-    return hashByShape(value);
+    return hashByLayout(value);
   }
 
-  private int hashByShape(Object value) {
+  private int hashByLayout(Object value) {
     if (converters.hides(value)) {
       // Its fields may be caches, and running its converter has no bounded cost.
       return skipped(0);
     }
-    ClassLayout shape = ClassLayout.of(value.getClass());
-    return switch (shape.kind()) {
+    ClassLayout layout = ClassLayout.of(value.getClass());
+    return switch (layout.kind()) {
       case HIDDEN -> 0;
       case TEXT -> value.toString().hashCode();
       case NUMBER -> number((Number) value);
@@ -138,8 +143,8 @@ public final class StateFingerprint {
       case MAP -> map((Map<?, ?>) value);
       case ENTRY -> entry((Map.Entry<?, ?>) value);
       case SCALA_COLLECTION -> scalaCollection((scala.collection.Iterable<?>) value);
-      case PRODUCT -> product((scala.Product) value, shape);
-      case FIELDS -> fields(value, shape.parts());
+      case PRODUCT -> product((scala.Product) value, layout);
+      case FIELDS -> fields(value, layout.parts());
     };
   }
 
@@ -158,11 +163,11 @@ public final class StateFingerprint {
 
   private int array(Object array) {
     int length = Array.getLength(array);
-    if (array instanceof byte[] bytes && length / BYTES_PER_VALUE <= left) {
-      left -= length / BYTES_PER_VALUE;
+    if (array instanceof byte[] bytes && length / BYTES_PER_VALUE <= budget) {
+      budget -= length / BYTES_PER_VALUE;
       return Arrays.hashCode(bytes) - 1;
     }
-    return length > left
+    return length > budget
         ? skipped(length)
         : elements(
             IntStream.range(0, length).mapToObj(i -> Array.get(array, i)).iterator(), length, true);
@@ -170,13 +175,13 @@ public final class StateFingerprint {
 
   private int collection(Collection<?> all) {
     int size = all.size();
-    return size > left
+    return size > budget
         ? skipped(size)
         : elements(all.iterator(), size, all instanceof List || all instanceof Deque);
   }
 
   private int map(Map<?, ?> map) {
-    return map.size() > left
+    return map.size() > budget
         ? skipped(map.size())
         : elements(map.entrySet().iterator(), map.size(), false);
   }
@@ -186,7 +191,7 @@ public final class StateFingerprint {
   }
 
   private int scalaCollection(scala.collection.Iterable<?> all) {
-    if (all.sizeCompare(left) > 0) {
+    if (all.sizeCompare(budget) > 0) {
       // A linked list would have to count its elements.
       return skipped(all instanceof scala.collection.immutable.Seq ? 1 : all.size());
     }
@@ -198,20 +203,20 @@ public final class StateFingerprint {
 
   /** Each element gets the same share, so that their order does not decide what is visited. */
   private int elements(Iterator<?> all, int size, boolean isOrdered) {
-    int rest = left;
-    int share = left / Math.max(1, size);
+    int rest = budget;
+    int share = budget / Math.max(1, size);
     int hash = size;
     while (all.hasNext()) {
-      left = share;
+      budget = share;
       hash = (isOrdered ? 31 * hash : hash) + mix(visit(all.next()));
-      rest -= share - left;
+      rest -= share - budget;
     }
-    left = rest;
+    budget = rest;
     return hash;
   }
 
   /** The parameters of a case class leave out its lazy values. */
-  private int product(scala.Product value, ClassLayout shape) {
+  private int product(scala.Product value, ClassLayout layout) {
     // Options and tuples have their elements' declarations from the field around them.
     boolean wrapsCases = isNamed && value.getClass().getName().startsWith("scala.");
     int hash =
@@ -223,7 +228,7 @@ public final class StateFingerprint {
       hash +=
           field(
               name.hashCode(),
-              visitField(value.productElement(i), wrapsCases || shape.hasCasesIn(name)));
+              visitField(value.productElement(i), wrapsCases || layout.hasCasesIn(name)));
     }
     return hash;
   }
@@ -256,7 +261,7 @@ public final class StateFingerprint {
     return mix(valueHash * (2L * nameHash + 1));
   }
 
-  /** Keeps zero. */
+  /** Maps zero to zero, so that fields with default values do not affect the hash. */
   private static int mix(long value) {
     long spread = (value ^ (value >>> 32)) * 0x9E3779B97F4A7C15L;
     return (int) (((spread ^ (spread >>> 29)) * 0x9E3779B97F4A7C15L) >>> 32);

@@ -30,9 +30,12 @@ import org.pcollections.MapPBag;
 import org.pcollections.MapPSet;
 
 /**
- * An array of elements. A map is an object if its keys are plain texts, and else an array of pairs.
- * If the declared type does not imply the class and the order, a tag names them: <code>
- * {"&#64;TreePSet reverse":[3,2,1]}</code>.
+ * Reads and writes collections, maps, arrays and optionals as JSON, preserving their class and
+ * iteration order so that handlers behave identically on every replica.
+ *
+ * <p>A collection becomes a JSON array. A map becomes an object if its keys can serve as field
+ * names, and otherwise an array of pairs. If the declared type does not imply the class and the
+ * comparator, a wrapper names them: <code>{"&#64;TreePSet reverse":[3,2,1]}</code>.
  */
 final class ContainerFormat implements JsonFormat {
   private static final String TAG = "@";
@@ -177,7 +180,10 @@ final class ContainerFormat implements JsonFormat {
     return false;
   }
 
-  /** A comparator also decides which keys are found. */
+  /**
+   * Detects an unmodifiable view of a sorted collection with a custom comparator. A copy without
+   * that comparator could find different keys.
+   */
   private static boolean hidesComparator(Object value) {
     Spliterator<?> viewed = ContainerType.viewedBy(value);
     return viewed.hasCharacteristics(Spliterator.SORTED)

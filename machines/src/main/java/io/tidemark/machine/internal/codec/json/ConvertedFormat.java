@@ -13,14 +13,18 @@ import java.io.UncheckedIOException;
 import java.util.Objects;
 
 /**
- * A class in a version in which another class stood for it.
+ * Implements {@code SchemaChange.convert}: it reads and writes a current class in the JSON of the
+ * class that an older schema version used instead. Reading applies the application's upgrade
+ * function. Writing applies the downgrade function, and throws {@link NeedsNewerVersionException}
+ * if that would lose information.
  *
- * @param unconverted how code without this step would read it; null if that always fails
+ * @param unconverted the format that a release without this conversion would use; null if that
+ *     always fails
  */
 public record ConvertedFormat(
     SchemaChangeStep.Converted change, JsonFormat former, JsonFormat unconverted)
     implements JsonFormat {
-  /** A key of a map must stay a key of an object. */
+  /** Keeps a scalar format scalar, because stored maps may use its values as JSON field names. */
   static JsonFormat of(
       SchemaChangeStep.Converted change, JsonFormat former, JsonFormat unconverted) {
     ConvertedFormat converted =
@@ -35,7 +39,7 @@ public record ConvertedFormat(
         : converted;
   }
 
-  /** Then neither reads a value of the other. */
+  /** Returns whether the field names differ, so that neither format accepts the other's JSON. */
   public static boolean haveOtherNames(JsonFormat former, JsonFormat present) {
     ObjectFormat one = fieldsOf(former);
     ObjectFormat other = fieldsOf(present);
@@ -77,7 +81,10 @@ public record ConvertedFormat(
     return text.textOf(old);
   }
 
-  /** Returns the former JSON. The samples at the start can miss a rare value. */
+  /**
+   * Returns the old version's JSON, unless code without the conversion would misread it. The check
+   * at startup uses samples, and can miss a rare value.
+   */
   private String unmistakable(Object value, Object old) {
     String json;
     try {

@@ -30,11 +30,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A class that tells Jackson how to write it. Its declaration then proves nothing, so each value
- * makes a round trip.
+ * Delegates to Jackson's {@link ObjectMapper} for an application class with annotations such as
+ * {@code JsonSerialize} or {@code JsonIgnore}. Such annotations can drop data, which would make
+ * replicas compute different states, so every value is read back and compared when it is written.
  */
 record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements JsonFormat {
-  /** It takes long to load, and few applications need it. */
+  /** Initializes the mappers lazily, because they load slowly and few applications need them. */
   private static final class Mapper {
     static final ObjectMapper JSON =
         JsonMappers.create()
@@ -59,10 +60,10 @@ record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements Jso
                         || it.isAnnotationPresent(JsonCreator.class));
   }
 
-  private static boolean hasSerializer(AnnotatedElement it) {
-    return it.isAnnotationPresent(JsonSerialize.class)
-        || it.isAnnotationPresent(JsonDeserialize.class)
-        || it.isAnnotationPresent(JsonValue.class);
+  private static boolean hasSerializer(AnnotatedElement element) {
+    return element.isAnnotationPresent(JsonSerialize.class)
+        || element.isAnnotationPresent(JsonDeserialize.class)
+        || element.isAnnotationPresent(JsonValue.class);
   }
 
   @Override

@@ -21,7 +21,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/** Finds the format of each declared type in one version, or refuses the type. Thread-safe. */
+/**
+ * Chooses and caches the {@link JsonFormat} (the JSON reader and writer) for each Java type in an
+ * application's commands, events and states. There is a resolver for each schema version, so that
+ * old versions can still be read and written. It rejects types whose values could not be restored
+ * exactly. This class is thread-safe.
+ */
 public final class JsonFormatResolver {
   /**
    * @param isCase whether the class is known already, and not one of its subclasses
@@ -31,10 +36,10 @@ public final class JsonFormatResolver {
   private final SchemaHistory later;
   private final PolymorphicFormat.Others ofObject;
   private final ClassLoader loader;
-  private final Map<Key, JsonFormat> ready = new ConcurrentHashMap<>();
+  private final Map<Key, JsonFormat> resolved = new ConcurrentHashMap<>();
 
   /** The types that are being examined. A type may contain itself. */
-  private final Set<Key> path = new HashSet<>();
+  private final Set<Key> resolving = new HashSet<>();
 
   /**
    * @param later the changes since that version
@@ -64,20 +69,20 @@ public final class JsonFormatResolver {
   }
 
   private JsonFormat find(Key key) {
-    JsonFormat known = ready.get(key);
+    JsonFormat known = resolved.get(key);
     return known != null ? known : examine(key);
   }
 
   private synchronized JsonFormat examine(Key key) {
-    if (!path.add(key)) {
+    if (!resolving.add(key)) {
       return new Recursive(() -> find(key));
     }
     try {
       JsonFormat format = converted(key, later.ofKind(SchemaChangeStep.Converted.class));
-      ready.put(key, format);
+      resolved.put(key, format);
       return format;
     } finally {
-      path.remove(key);
+      resolving.remove(key);
     }
   }
 
@@ -95,11 +100,12 @@ public final class JsonFormatResolver {
 
   private JsonFormat converted(Key key, List<SchemaChangeStep.Converted> changes) {
     for (int i = changes.size() - 1; i >= 0; i--) {
-      SchemaChangeStep.Converted it = changes.get(i);
-      if (key.type().hasRawClass(it.type())) {
+      SchemaChangeStep.Converted conversion = changes.get(i);
+      if (key.type().hasRawClass(conversion.type())) {
         return ConvertedFormat.of(
-            it,
-            converted(new Key(TypeIntrospection.of(it.from()), false), changes.subList(0, i)),
+            conversion,
+            converted(
+                new Key(TypeIntrospection.of(conversion.from()), false), changes.subList(0, i)),
             create(key.type(), key.isCase()));
       }
     }
@@ -137,9 +143,9 @@ public final class JsonFormatResolver {
   private ScalarFormat ofEnum(Class<?> type) {
     Map<String, Object> byName = EnumConstants.constantsOf(type);
     for (SchemaChangeStep change : later.ofFields(type)) {
-      if (!(change instanceof SchemaChangeStep.RenamedField it)
-          || !byName.containsKey(it.to())
-          || byName.put(it.from(), byName.remove(it.to())) != null) {
+      if (!(change instanceof SchemaChangeStep.RenamedField rename)
+          || !byName.containsKey(rename.to())
+          || byName.put(rename.from(), byName.remove(rename.to())) != null) {
         throw new CodecException(
             "%s does not fit the constants of that enum; use renameField or convert", change);
       }

@@ -19,8 +19,9 @@ import java.io.Reader;
 import java.nio.ByteBuffer;
 
 /**
- * Runs a format on one whole value. A new parser or generator costs more than a small value, so
- * each thread keeps one of each.
+ * Converts a value to or from JSON bytes by running a {@link JsonFormat} on a Jackson generator or
+ * parser. Creating these costs more than processing a typical small command or event, so each
+ * thread reuses one of each.
  */
 public final class JsonFormatRunner {
   /**

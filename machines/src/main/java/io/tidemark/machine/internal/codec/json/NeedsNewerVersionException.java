@@ -1,6 +1,10 @@
 package io.tidemark.machine.internal.codec.json;
 
-/** The version that is being written would lose a part of the value. */
+/**
+ * Signals that a value cannot be written in an old schema version without losing information.
+ * {@code ValueCodec} tries the oldest version first, so that older releases can read as much as
+ * possible, and catches this exception to try the next version.
+ */
 public final class NeedsNewerVersionException extends RuntimeException {
   NeedsNewerVersionException() {
     super(null, null, false, false);

@@ -24,7 +24,14 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** A record, a case class or a plain class: an object with exactly the fields of one version. */
+/**
+ * Reads and writes a record, a Scala case class or a plain class as a JSON object with the fields
+ * that it had in one schema version.
+ *
+ * <p>Those fields are derived from the current class by undoing the later additions, renames and
+ * removals that the application has declared. A missing or unknown field is an error, because
+ * ignoring it would let replicas with different releases compute different states.
+ */
 public final class ObjectFormat implements JsonFormat {
   private static final int REMOVED = -1;
 
@@ -91,34 +98,37 @@ public final class ObjectFormat implements JsonFormat {
   }
 
   private void undo(SchemaChangeStep change, Function<JavaType, JsonFormat> formats) {
-    if (change instanceof SchemaChangeStep.RenamedField it) {
-      int at = existing(it.to());
+    if (change instanceof SchemaChangeStep.RenamedField rename) {
+      int at = existing(rename.to());
       Slot slot = stored.get(at);
-      stored.set(at, new Slot(unused(it.from()), slot.index(), slot.format(), slot.fixed()));
-    } else if (change instanceof SchemaChangeStep.AddedField it) {
-      Slot slot = stored.remove(existing(it.name()));
+      stored.set(at, new Slot(unused(rename.from()), slot.index(), slot.format(), slot.fixed()));
+    } else if (change instanceof SchemaChangeStep.AddedField addition) {
+      Slot slot = stored.remove(existing(addition.name()));
       if (slot.index() != REMOVED) {
-        requireFits(it.name(), creator.fields().get(slot.index()).getType(), it.value());
-        addedLater.add(new Slot(it.name(), slot.index(), slot.format(), it.value()));
+        requireFits(
+            addition.name(), creator.fields().get(slot.index()).getType(), addition.value());
+        addedLater.add(new Slot(addition.name(), slot.index(), slot.format(), addition.value()));
       } else {
-        lacksSubstitute |= !StructuralEquality.same(slot.fixed(), it.value());
+        lacksSubstitute |= !StructuralEquality.same(slot.fixed(), addition.value());
       }
     } else {
-      SchemaChangeStep.RemovedField it = (SchemaChangeStep.RemovedField) change;
-      requireFits(it.name(), it.declared(), it.value());
+      SchemaChangeStep.RemovedField removal = (SchemaChangeStep.RemovedField) change;
+      requireFits(removal.name(), removal.declared(), removal.value());
       Collection<?> elements =
-          it.value() == null ? List.of() : ContainerType.elementsOf(it.value());
-      if (it.declared().getTypeParameters().length > 0
+          removal.value() == null ? List.of() : ContainerType.elementsOf(removal.value());
+      if (removal.declared().getTypeParameters().length > 0
           && (elements == null || !elements.isEmpty())) {
         throw CodecException.inField(
-            type, it.name(), "its type is generic, so give removeField an empty value or null");
+            type,
+            removal.name(),
+            "its type is generic, so give removeField an empty value or null");
       }
       stored.add(
           new Slot(
-              unused(it.name()),
+              unused(removal.name()),
               REMOVED,
-              formats.apply(TypeIntrospection.of(it.declared())),
-              it.value()));
+              formats.apply(TypeIntrospection.of(removal.declared())),
+              removal.value()));
     }
   }
 
@@ -213,7 +223,9 @@ public final class ObjectFormat implements JsonFormat {
     out.writeEndObject();
   }
 
-  /** No declaration proves that a constructor keeps its arguments, so this tries it. */
+  /**
+   * Returns the field values, after verifying that the constructor rebuilds the object from them.
+   */
   private Object[] valuesOf(Object value) {
     if (TypeIntrospection.classOf(value) != type) {
       throw new CodecException(

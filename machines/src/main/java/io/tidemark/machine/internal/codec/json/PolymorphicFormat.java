@@ -22,11 +22,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The classes that a place can hold, and their stored names in one version. A declared case has its
- * simple name, so it can move. In a field, the name is around the value: {@code {"Card":{…}}}.
+ * Reads and writes JSON for a declared type that can hold several classes, such as a sealed
+ * interface or {@code Object}, by storing the class's name with the value: {@code {"Card":{…}}}.
+ *
+ * <p>Declared classes are stored under their simple names, so they can move between packages.
+ * {@link Others} restricts which further names are accepted, so that a client cannot make a node
+ * instantiate arbitrary classes.
  */
 public final class PolymorphicFormat implements JsonFormat {
-  /** Which classes a place holds besides the declared ones. */
+  /** Which classes are accepted in addition to the declared ones. */
   public enum Others {
     NONE,
 
@@ -103,7 +107,7 @@ public final class PolymorphicFormat implements JsonFormat {
     return AROUND_NAME.matcher(name).replaceAll("");
   }
 
-  /** Call it before the first use. */
+  /** Registers a class under its stored name. Call this before reading or writing any value. */
   public Case declare(Class<?> type) {
     String name = simple(later.namesOf(type).findFirst().orElse(type.getSimpleName()));
     Case added = new Case(name, TypeIntrospection.narrow(declared, type));
@@ -186,9 +190,9 @@ public final class PolymorphicFormat implements JsonFormat {
   }
 
   private Class<?> load(String name) {
-    for (SchemaChangeStep.RenamedClass it : later.ofKind(SchemaChangeStep.RenamedClass.class)) {
-      if (it.from().equals(name)) {
-        return it.type();
+    for (SchemaChangeStep.RenamedClass rename : later.ofKind(SchemaChangeStep.RenamedClass.class)) {
+      if (rename.from().equals(name)) {
+        return rename.type();
       }
     }
     try {

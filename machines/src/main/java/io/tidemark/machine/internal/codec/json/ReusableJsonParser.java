@@ -10,7 +10,8 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
 /**
- * Gives one parser of Jackson many values, as a stream with a space after each.
+ * Parses many separate JSON values with a single Jackson parser, because creating a parser costs
+ * more than reading a small event. The parser sees the values as one space-separated stream.
  *
  * <p>Invariant: after a successful read, the parser is at the root and has no bytes left. So no
  * value affects the next one. After a failure, it must be closed.

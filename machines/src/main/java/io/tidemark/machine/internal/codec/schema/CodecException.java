@@ -2,7 +2,10 @@ package io.tidemark.machine.internal.codec.schema;
 
 import com.fasterxml.jackson.core.JsonParseException;
 
-/** A type or a value has no exact form, or stored JSON does not fit its class. */
+/**
+ * Reports that an application's class or value cannot be serialized without loss, or that stored
+ * JSON does not match the class that should read it.
+ */
 public final class CodecException extends IllegalArgumentException {
   /** The end of a list of remedies. It is the only one for a class that the user cannot change. */
   public static final String OR_CONVERTER =

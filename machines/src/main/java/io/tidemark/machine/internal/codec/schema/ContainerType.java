@@ -23,8 +23,9 @@ import java.util.stream.IntStream;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * One class of collection, map or optional, and how to create it again. The elements of a map are
- * its entries.
+ * Describes one class of collection, map or optional that may appear in a state machine's stored
+ * values: whether it keeps an order, and how deserialization rebuilds it from its elements. The
+ * elements of a map are its entries.
  */
 public record ContainerType(Class<?> type, Order order, Function<Content, Object> create) {
   public enum Order {
@@ -123,7 +124,10 @@ public record ContainerType(Class<?> type, Order order, Function<Content, Object
     };
   }
 
-  /** A view such as {@code unmodifiableSet} shows only here which order it hides. */
+  /**
+   * Returns the spliterator of a view such as {@code unmodifiableSet}, which is the only way to
+   * learn the order of the collection behind it.
+   */
   public static Spliterator<?> viewedBy(Object value) {
     Object keys = value instanceof Map<?, ?> map ? map.keySet() : value;
     return keys instanceof Set<?> set

@@ -52,11 +52,16 @@ import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 import org.pcollections.TreePVector;
 
-/** The collections, maps, optionals and comparators that can be stored. */
+/**
+ * The catalog of collection, map, optional and comparator classes that the state machines' JSON
+ * codec can rebuild. A replica that restores a snapshot must get collections that behave like the
+ * leader's, so each supported class has an explicit factory here.
+ */
 @SuppressWarnings({"unchecked", "rawtypes", "JdkObsolete"}) // It creates what applications have.
 public final class ContainerTypes {
   /**
-   * A declared type stands for the first one that it can hold. So the order is part of the format.
+   * JSON without a class tag is read as the first entry that fits the declared type. Reordering
+   * this list therefore changes the storage format.
    */
   public static final List<ContainerType> ALL =
       Stream.concat(
@@ -214,7 +219,7 @@ public final class ContainerTypes {
             : PUBLIC.get(value.getClass()));
   }
 
-  /** Those that a declared type can hold. */
+  /** Returns the containers that are assignable to the declared type, the default first. */
   public static List<ContainerType> within(Class<?> declared) {
     if (declared.isArray()) {
       return List.of(new ContainerType(declared, INSERTED, ContainerTypes::array));
@@ -253,7 +258,7 @@ public final class ContainerTypes {
     if (ContainerType.hasOrder(usual, content.elements())) {
       return usual;
     }
-    // The bound keeps few bytes from taking much memory.
+    // Limit the capacity, or a small input could allocate a huge table.
     int size = content.elements().size();
     int limit = Math.max(8 * size, (int) Math.min(64L * size, 1 << 16));
     for (int capacity = Integer.highestOneBit(size); capacity <= limit; capacity *= 2) {

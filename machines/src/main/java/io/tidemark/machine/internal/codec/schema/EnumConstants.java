@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The constants of enums. In Scala 3, these are the cases without parameters. Its other cases are
- * ordinary subclasses.
+ * Finds the constants of Java and Scala 3 enums by reflection, so that the JSON codec can store
+ * both by name. In Scala 3, only cases without parameters count as constants.
  */
 public final class EnumConstants {
   private EnumConstants() {}

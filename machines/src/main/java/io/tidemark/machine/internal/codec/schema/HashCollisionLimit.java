@@ -18,9 +18,9 @@ import scala.collection.immutable.ListSet;
 import scala.runtime.Statics;
 
 /**
- * Rejects a caller's set or map before it is built, if building it would take more than linear
- * time. A hash table compares each key with all keys that have the same hash code, and a caller can
- * easily choose thousands of such keys.
+ * Protects a node from hash flooding, by rejecting a set or map in a client's request if building
+ * it would take more than linear time. A hash table compares each key with all keys that have the
+ * same hash code, and a client can easily choose thousands of such keys.
  *
  * <p>Invariant: no key shares its hash code with more than a fixed number of keys. If colliding
  * keys contain sets or maps with collisions of their own, the numbers are multiplied, because

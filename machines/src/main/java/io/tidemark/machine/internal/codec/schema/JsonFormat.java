@@ -9,10 +9,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The JSON of one declared type in one version. Thread-safe.
+ * Reads and writes the JSON for one of an application's types in one schema version.
+ * Implementations are thread-safe.
  *
- * <p>Invariant: {@link #write} throws unless {@link #read} would return the same value. And that
- * throws unless it has understood each token.
+ * <p>Invariant: no information is lost silently, because replicas would then compute different
+ * states. {@link #write} throws unless reading would return the same value, and {@link #read}
+ * throws on JSON that it does not fully understand.
  */
 public interface JsonFormat {
   /** Invents the parts of a sample. */
@@ -33,7 +35,7 @@ public interface JsonFormat {
   /** Begins at the value's first token, and ends at its last one. */
   Object read(JsonParser in) throws IOException;
 
-  /** JSON that it probably reads. */
+  /** Returns example JSON, which the application's constructors may still reject. */
   default String sample(Sampler samples) {
     return "null";
   }

@@ -15,7 +15,9 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * Creates an object from the values of its fields.
+ * Recreates an application's object from its deserialized field values. It finds a suitable
+ * constructor of a Java, Scala or Kotlin class by reflection, and verifies that the constructor
+ * keeps the values unchanged, so that the object equals the one that was stored.
  *
  * @param fields in the order of these values
  * @param isSingleton whether the call always returns the same instance
@@ -181,7 +183,7 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
     return created;
   }
 
-  /** It creates no objects for the usual numbers. */
+  /** Returns whether the field has this value, without boxing ints and longs. */
   private static boolean holds(Field field, Object owner, Object value) {
     try {
       if (field.getType() == long.class && value instanceof Long number) {

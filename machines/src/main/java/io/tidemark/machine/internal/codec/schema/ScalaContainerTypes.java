@@ -25,7 +25,11 @@ import scala.collection.immutable.VectorMap;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.math.Ordering;
 
-/** Scala's immutable collections. They need only its library, which Akka brings. */
+/**
+ * Lists the immutable Scala collections and orderings that the state machines' JSON codec supports,
+ * with a factory to rebuild each collection. They need no extra dependency, because Akka already
+ * brings the Scala library.
+ */
 final class ScalaContainerTypes {
   /** Scala's plain sets and maps keep the order of insertion up to this size. */
   private static final int SMALL = 4;

@@ -37,7 +37,11 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A value that is one token of JSON. Its text can also be a key in an object. */
+/**
+ * Reads and writes a standard class, such as {@code Long}, {@code UUID} or {@code Instant}, as a
+ * single JSON string, number or boolean. The same text serves as the field name when the value is a
+ * map key. {@link #ALL} lists the built-in formats.
+ */
 public record ScalarFormat(
     Class<?> type, Token token, Function<Object, String> print, Function<String, ?> parse)
     implements JsonFormat {
@@ -132,7 +136,10 @@ public record ScalarFormat(
     return canonical(type, token, Object::toString, parse);
   }
 
-  /** Most parsers also accept texts that they do not fully use, such as those of another type. */
+  /**
+   * Accepts only text that prints back identically. A lenient parser would otherwise drop
+   * information silently after a field's type has changed.
+   */
   private static ScalarFormat canonical(
       Class<?> type, Token token, Function<Object, String> print, Function<String, ?> parse) {
     return new ScalarFormat(
@@ -160,7 +167,7 @@ public record ScalarFormat(
         });
   }
 
-  /** For a class with rare values whose text says less than they do. */
+  /** Adds a round trip on writing, for classes with rare values whose text loses information. */
   private ScalarFormat checked() {
     return new ScalarFormat(
         type,

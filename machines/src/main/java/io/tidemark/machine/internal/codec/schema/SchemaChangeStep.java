@@ -2,7 +2,11 @@ package io.tidemark.machine.internal.codec.schema;
 
 import java.util.function.UnaryOperator;
 
-/** One step of a {@code SchemaChange}, whose methods describe the kinds of steps. */
+/**
+ * One change that an application has declared for its stored classes, such as adding or renaming a
+ * field. The public {@code SchemaChange} builder creates these steps, and the JSON codec uses them
+ * to read and write older schema versions.
+ */
 public sealed interface SchemaChangeStep {
   /** The first version that has it. */
   int version();

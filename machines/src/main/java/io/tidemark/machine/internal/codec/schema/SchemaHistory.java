@@ -11,7 +11,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Holds what an application has declared about the stored form of its classes.
+ * Holds the schema changes (such as added or renamed fields) and the custom converters that an
+ * application has declared for a state machine type. The JSON codec derives from them what each
+ * class looked like in an older version.
  *
  * @param all the steps of the schema changes, oldest first
  * @param converters apply in every version
@@ -48,12 +50,12 @@ public record SchemaHistory(List<SchemaChangeStep> all, ValueConverters converte
             "the schema change to version %s follows that to %s; declare the oldest first",
             change.version(), version());
       }
-      if (change instanceof SchemaChangeStep.Converted it
-          && it.from() != it.type()
-          && !new SchemaHistory(next, converters).ofContent(it.type()).isEmpty()) {
+      if (change instanceof SchemaChangeStep.Converted conversion
+          && conversion.from() != conversion.type()
+          && !new SchemaHistory(next, converters).ofContent(conversion.type()).isEmpty()) {
         throw new CodecException(
             "%s is converted from %s, so let its earlier changes name that class",
-            it.type().getName(), it.from().getName());
+            conversion.type().getName(), conversion.from().getName());
       }
       next.add(change);
     }
@@ -68,13 +70,13 @@ public record SchemaHistory(List<SchemaChangeStep> all, ValueConverters converte
     return all.stream().filter(kind::isInstance).map(kind::cast).toList();
   }
 
-  /** Those that a value of this version has not had. */
+  /** Returns the history of the steps after this version. */
   public SchemaHistory after(int version) {
     return new SchemaHistory(
         all.stream().filter(it -> it.version() > version).toList(), converters);
   }
 
-  /** Those that change the JSON of a class, newest first. */
+  /** Returns the steps that change the JSON of a class, newest first. */
   public List<SchemaChangeStep> ofContent(Class<?> type) {
     List<SchemaChangeStep> found = new ArrayList<>(all);
     found.removeAll(ofKind(SchemaChangeStep.RenamedClass.class));
@@ -84,7 +86,7 @@ public record SchemaHistory(List<SchemaChangeStep> all, ValueConverters converte
     return found;
   }
 
-  /** Those that add, rename or remove a field of a class, newest first. */
+  /** Returns the steps that add, rename or remove a field of a class, newest first. */
   public List<SchemaChangeStep> ofFields(Class<?> type) {
     return ofContent(type).stream()
         .filter(it -> !(it instanceof SchemaChangeStep.Converted))
@@ -98,17 +100,21 @@ public record SchemaHistory(List<SchemaChangeStep> all, ValueConverters converte
         .map(SchemaChangeStep.RenamedClass::from);
   }
 
-  /** For a class with a serializer of its own, which would read the former values as today's. */
+  /**
+   * Rejects a conversion nested in a class with its own serializer, which would skip the conversion
+   * and read old values as current ones.
+   */
   public void requireNoConversionIn(JavaType opaque) {
     List<SchemaChangeStep.Converted> conversions = ofKind(SchemaChangeStep.Converted.class);
-    for (SchemaChangeStep.Converted it : conversions) {
+    for (SchemaChangeStep.Converted conversion : conversions) {
       boolean isReplaced =
           conversions.stream()
-              .anyMatch(own -> opaque.hasRawClass(own.type()) && own.version() == it.version());
-      if (!isReplaced && contains(opaque, it.type(), new HashSet<>())) {
+              .anyMatch(
+                  own -> opaque.hasRawClass(own.type()) && own.version() == conversion.version());
+      if (!isReplaced && contains(opaque, conversion.type(), new HashSet<>())) {
         throw new CodecException(
             "%s has a serializer of its own, which skips the conversion of %s; give it a copy of that class, or migrate it as a whole",
-            opaque.getRawClass().getSimpleName(), it.type().getSimpleName());
+            opaque.getRawClass().getSimpleName(), conversion.type().getSimpleName());
       }
     }
   }
@@ -130,15 +136,18 @@ public record SchemaHistory(List<SchemaChangeStep> all, ValueConverters converte
     return raw == part || inner.stream().anyMatch(it -> contains(it, part, seen));
   }
 
-  /** For a class that is a whole payload. It is stored without its sealed type. */
+  /**
+   * Rejects a conversion of a top-level value's sealed supertype. Such a value is stored under its
+   * own class, so the conversion would never run.
+   */
   public void requireNoConversionAbove(Class<?> type) {
-    for (SchemaChangeStep.Converted it : ofKind(SchemaChangeStep.Converted.class)) {
-      if (it.type() != type
-          && it.type().isAssignableFrom(type)
-          && !TypeIntrospection.casesOf(it.from()).equals(List.of(it.from()))) {
+    for (SchemaChangeStep.Converted conversion : ofKind(SchemaChangeStep.Converted.class)) {
+      if (conversion.type() != type
+          && conversion.type().isAssignableFrom(type)
+          && !TypeIntrospection.casesOf(conversion.from()).equals(List.of(conversion.from()))) {
         throw new CodecException(
             "%s is stored by itself, which skips the conversion of %s; convert each of its classes",
-            type.getSimpleName(), it.type().getSimpleName());
+            type.getSimpleName(), conversion.type().getSimpleName());
       }
     }
   }

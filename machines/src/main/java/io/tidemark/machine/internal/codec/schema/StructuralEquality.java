@@ -13,8 +13,10 @@ import java.util.Objects;
 import java.util.Spliterator;
 
 /**
- * Compares values by their fields. The application's {@code equals} may be missing, and ignores the
- * order of sets and maps.
+ * Compares two of an application's objects deeply, field by field, for example to verify that a
+ * state survives serialization or matches the leader's snapshot. {@code equals} is not sufficient
+ * for that, because a class may not override it, and because it ignores the iteration order of sets
+ * and maps, on which handlers can depend.
  */
 public final class StructuralEquality {
   private enum Mode {

@@ -17,7 +17,10 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/** The facts about classes of Java and Scala that decide how their values are stored. */
+/**
+ * Answers the JSON codec's reflective questions about an application's Java and Scala classes:
+ * which fields hold data, what their generic types are, and which subclasses a sealed type has.
+ */
 public final class TypeIntrospection {
   private static final TypeFactory FACTORY = TypeFactory.defaultInstance();
 
@@ -93,7 +96,10 @@ public final class TypeIntrospection {
         && !type.isArray();
   }
 
-  /** Its fields are hidden, or may differ in the library's next release. */
+  /**
+   * Returns whether the class belongs to the JDK, Scala or Akka, whose fields are inaccessible or
+   * may change between releases.
+   */
   public static boolean isOfLibrary(Class<?> type) {
     String name = type.getName();
     return type.getClassLoader() == null

@@ -5,8 +5,9 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * The validated values of an application's {@code RetryPolicy}, and the decisions that follow from
- * them.
+ * Decides whether and when a state machine's failed external call (a side effect such as an HTTP
+ * request) is retried, and how many attempts may run at once. It is the runtime's form of the
+ * public {@code RetryPolicy}.
  */
 public record ExternalCallPolicy(
     int concurrency,

@@ -1,8 +1,8 @@
 package io.tidemark.machine.internal.core.call;
 
 /**
- * Reports that a call's function has succeeded but its result cannot be serialized, so that the
- * call must not be retried.
+ * Reports that an external call, such as a payment request, has succeeded but that its result
+ * cannot be serialized. The call is not retried, because that would only repeat the side effect.
  */
 public final class UnstorableResultException extends RuntimeException {
   public UnstorableResultException(Throwable cause) {

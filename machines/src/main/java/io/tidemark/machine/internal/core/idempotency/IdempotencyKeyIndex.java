@@ -12,9 +12,12 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Where the record of an idempotency key may be, in 8 to 9 bytes a key. It keeps only 44 bits of a
- * hash, so it proves that a key is new, but never that it is used. Keys enter and leave it in the
- * order of the log.
+ * Maps the idempotency keys of past commands to the log offsets of their stored replies. Keys are
+ * retained for a day by default and can number millions, so the index keeps only a 44-bit hash and
+ * an offset, in 8 to 9 bytes per key.
+ *
+ * <p>A miss proves that a key is new. A hit may be a hash collision, and must be confirmed by
+ * reading the record. Keys are added and removed in log order.
  */
 final class IdempotencyKeyIndex {
   static final int HASH_BITS = MachineSettings.MAX_KEY_HASH_BITS;
@@ -24,8 +27,9 @@ final class IdempotencyKeyIndex {
   private static final int BUCKET_BYTES = 48;
 
   /**
-   * An entry's high half is a fingerprint. Its low half is its distance from the entry before. The
-   * fingerprint 0 only bridges a longer distance.
+   * Each entry holds 32 bits of the hash in its high half, and the distance from the previous
+   * entry's offset in its low half. Entries with the hash 0 are fillers for distances beyond 32
+   * bits.
    */
   private static final class Bucket {
     private long[] entries = new long[0];

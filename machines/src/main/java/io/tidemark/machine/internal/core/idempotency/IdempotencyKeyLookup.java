@@ -19,8 +19,12 @@ import java.util.Queue;
 import java.util.Set;
 
 /**
- * Finds the last committed use of an idempotency key. It reads the index's candidates from the log,
- * and compares their keys. So a collision of hashes only costs a read.
+ * Finds the stored record of an earlier command with a given idempotency key, so that the leader
+ * can answer a retry with the original reply.
+ *
+ * <p>{@link IdempotencyKeyIndex} holds only hashes, so this class reads the candidate records from
+ * the log and compares the full keys. The reads are asynchronous: the command waits, and finds the
+ * cached result when it is tried again.
  */
 final class IdempotencyKeyLookup {
   private static final int MAX_READS = 8;
@@ -129,7 +133,7 @@ final class IdempotencyKeyLookup {
   }
 
   void timePassed() {
-    // The broker mends a damaged log, so a later call reads again.
+    // Do not cache errors: the broker repairs a damaged log, so a later read may succeed.
     for (Iterator<Result> all = results.values().iterator(); all.hasNext(); ) {
       Result result = all.next();
       if (result.error() != ErrorCode.NONE || host.now() >= forgetAt) {

@@ -15,7 +15,8 @@ import java.security.NoSuchAlgorithmException;
 import java.util.List;
 
 /**
- * The use of an idempotency key, as it is in the log.
+ * The log record that remembers a command with an idempotency key. It contains the reply, to answer
+ * retries, and the command, to detect a key that is reused for a different command.
  *
  * @param name see {@link #nameOf}
  * @param usedMs on the partition's {@code MonotonicClusterTime}
@@ -27,8 +28,9 @@ public record IdempotencyKeyRecord(
   public static final char KIND = 'i';
 
   /**
-   * All uses share it, and replace nothing. So the cleaner needs no memory for them, and one record
-   * with a {@link KeepFromHeader} and no value removes any number.
+   * The record key that all these records share, without superseding each other. Compaction thus
+   * needs no memory per idempotency key, and one tombstone with a {@link KeepFromHeader} removes
+   * many records.
    */
   static final ByteBuffer KEY = MachineRecords.key(KIND, "", "").asReadOnlyBuffer();
 

@@ -23,10 +23,15 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The replies to commands with an idempotency key (M7). A key belongs to its first command (M20).
- * Commands and replies stay in the log, and the heap has only a {@link IdempotencyKeyIndex}.
+ * Ensures that a command with an idempotency key runs only once within the retention period, even
+ * if the client restarts or the partition fails over. A repeated command gets the original reply
+ * (M7), and a different command with the same key is rejected (M20).
  *
- * <p>Invariant: a key leaves the index, and then the log, only by a committed record.
+ * <p>The leader commits the key and the reply together with the command's events. They stay in the
+ * log, and each replica keeps only a compact {@link IdempotencyKeyIndex} in memory.
+ *
+ * <p>Invariant: expired keys are removed from the index, and later from the log, only after the
+ * leader has committed a record that says so.
  */
 public final class IdempotencyKeys {
   private static final int PERIODS_PER_RETENTION = 64;
@@ -45,15 +50,15 @@ public final class IdempotencyKeys {
 
   private final MachineLogic<?> logic;
   private final ReplicatedStateContext host;
-  private final MonotonicClusterTime stopwatch;
+  private final MonotonicClusterTime clusterTime;
   private final MemoryAccount memory;
   private final IdempotencyKeyIndex index;
-  private final IdempotencyKeyLookup searches;
+  private final IdempotencyKeyLookup lookup;
 
   /** The oldest first. */
   private final Deque<Period> periods = new ArrayDeque<>();
 
-  /** The values of their records, by name. They do not expire, so a key has at most one. */
+  /** The uncommitted records by name. They never expire, so each key has at most one. */
   private final Map<ByteBuffer, ByteBuffer> uncommitted = new HashMap<>();
 
   private boolean isRemoving;
@@ -61,14 +66,14 @@ public final class IdempotencyKeys {
   public IdempotencyKeys(
       MachineLogic<?> logic,
       ReplicatedStateContext host,
-      MonotonicClusterTime stopwatch,
+      MonotonicClusterTime clusterTime,
       UUID salt) {
     this.logic = logic;
     this.host = host;
-    this.stopwatch = stopwatch;
+    this.clusterTime = clusterTime;
     this.memory = host.memory(MemoryCategory.KEYS);
     this.index = new IdempotencyKeyIndex(salt, logic.settings().keyHashBits());
-    this.searches = new IdempotencyKeyLookup(host, index);
+    this.lookup = new IdempotencyKeyLookup(host, index);
   }
 
   public void apply(Record record) {
@@ -84,7 +89,7 @@ public final class IdempotencyKeys {
   }
 
   private void add(IdempotencyKeyRecord use, long offset) {
-    stopwatch.applied(use.usedMs());
+    clusterTime.applied(use.usedMs());
     index.add(use.name(), offset);
     if (!uncommitted.isEmpty()) {
       uncommitted.remove(use.name());
@@ -106,7 +111,7 @@ public final class IdempotencyKeys {
     if (uncommitted.containsKey(name)) {
       return true;
     }
-    IdempotencyKeyLookup.Result found = searches.find(name);
+    IdempotencyKeyLookup.Result found = lookup.find(name);
     return found == null
         || found.error() != ErrorCode.NONE
         || (found.use() != null && !hasExpired(found.use().usedMs()));
@@ -140,7 +145,7 @@ public final class IdempotencyKeys {
     if (uncommitted.containsKey(name)) {
       return IdempotencyKeyRecord.read(uncommitted.get(name));
     }
-    IdempotencyKeyLookup.Result found = searches.find(name);
+    IdempotencyKeyLookup.Result found = lookup.find(name);
     if (found != null && found.error() != ErrorCode.NONE) {
       throw new MachineFailure(
           ErrorCode.MACHINE_UNAVAILABLE,
@@ -171,14 +176,15 @@ public final class IdempotencyKeys {
   public long append(
       ByteBuffer name, Payload command, ByteBuffer reply, long room, ReplicatedStateLog log) {
     long left = room - 3L * command.type().length() - command.bytes().remaining();
-    IdempotencyKeyRecord use = new IdempotencyKeyRecord(name, stopwatch.read(), reply, 0, command);
+    IdempotencyKeyRecord use =
+        new IdempotencyKeyRecord(name, clusterTime.read(), reply, 0, command);
     ByteBuffer value = (left < 0 ? use.withDigestOnly() : use).value();
     log.append(IdempotencyKeyRecord.KEY, value, IdempotencyKeyRecord.HEADERS, null);
     uncommitted.put(name, value);
     return left < 0 ? room : left;
   }
 
-  /** On the stopwatch. */
+  /** Returns when the oldest keys expire, in monotonic cluster time. */
   public long nextExpiry() {
     return periods.isEmpty()
         ? MonotonicClusterTime.NEVER
@@ -186,7 +192,7 @@ public final class IdempotencyKeys {
   }
 
   private boolean hasExpired(long usedMs) {
-    return stopwatch.read() > usedMs + retentionMs();
+    return clusterTime.read() > usedMs + retentionMs();
   }
 
   private long retentionMs() {
@@ -197,7 +203,7 @@ public final class IdempotencyKeys {
   }
 
   public void timePassed() {
-    searches.timePassed();
+    lookup.timePassed();
   }
 
   public void removeExpired(ReplicatedStateLog log) {

@@ -25,9 +25,13 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Corrects all entries of a list, in turns with commands (E13). It first visits the entries without
- * a machine. Then it reads the log, because the index has no IDs, and visits each machine at its
- * last record. Commands correct the machines that they change meanwhile.
+ * Builds or rebuilds a list (a secondary index of the state machines whose state meets a condition)
+ * after a deployment has added or changed it. It runs on the leader in short time slices, so
+ * commands keep running and update their own entries meanwhile (E13).
+ *
+ * <p>It first removes entries whose state machine no longer exists. It then scans the log, because
+ * memory holds only hashes of passivated IDs, and evaluates the condition for each state machine
+ * when it reaches that state machine's last record.
  */
 final class ListBackfill<S> {
   /** Visits that wait for a load or a retry. */
@@ -54,9 +58,9 @@ final class ListBackfill<S> {
       MachineProblems problems,
       MemoryAccount memory) {}
 
-  /** The list. */
+  /** The list that is being rebuilt. */
   interface Target<S> {
-    /** If not, all of its entries are removed. */
+    /** Returns whether this release declares the list. If not, the backfill removes all entries. */
     boolean isDeclared();
 
     /** May throw a {@link MachineFailure}. */
@@ -164,7 +168,10 @@ final class ListBackfill<S> {
     }
   }
 
-  /** The machine may leave the heap again before the next turn. */
+  /**
+   * Visits the state machine at once, because it could be passivated again before the next time
+   * slice.
+   */
   private void loaded(String id) {
     loading--;
     if (!isClosed) {
@@ -173,7 +180,9 @@ final class ListBackfill<S> {
     }
   }
 
-  /** Without progress, the next tick fetches again. The broker mends a damaged log. */
+  /**
+   * If nothing was readable, the next tick fetches again, since the broker repairs a damaged log.
+   */
   private void fetched(FetchResponse response) {
     isFetching = false;
     long before = nextOffset;
@@ -188,7 +197,8 @@ final class ListBackfill<S> {
     } catch (CorruptRecordException e) {
       return;
     }
-    // Not only to the start: a later snapshot may be all that is left of a machine.
+    // Scan beyond the offset at which the backfill began, because compaction may have left only a
+    // later snapshot of a state machine.
     hasReadLog = nextOffset >= Math.max(start, host.applied());
     if (nextOffset > before) {
       advance();
@@ -205,7 +215,7 @@ final class ListBackfill<S> {
     }
   }
 
-  /** Why it cannot end now; or null. */
+  /** Returns a failure that keeps the backfill from finishing, or null. */
   MachineFailure failure() {
     return failures.values().stream().findFirst().orElse(null);
   }

@@ -9,7 +9,11 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
-/** Some IDs of a list in one partition, in their order. It has at least one if more follow. */
+/**
+ * One page of sorted IDs from a list, which is a secondary index of the state machines whose state
+ * meets a condition. If more pages follow, the page is never empty, so a client can continue after
+ * its last ID.
+ */
 public record ListPage(List<String> ids, boolean hasMore) {
   public static final int MAX_IDS = 1_000;
 

@@ -6,7 +6,9 @@ import io.tidemark.machine.internal.core.model.MachineRecords;
 import java.nio.ByteBuffer;
 
 /**
- * A record of a list: a machine's entry, or the list's status.
+ * A log record that adds a state machine's ID to a list (a secondary index) or removes it. A record
+ * with an empty ID is the list's status instead, which says which version of the application has
+ * completely built the list.
  *
  * @param id empty for the status
  * @param isPresent false for a tombstone

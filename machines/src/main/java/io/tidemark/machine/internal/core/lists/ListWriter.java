@@ -15,10 +15,15 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Writes the entries and the status of one list, during one epoch.
+ * Keeps one list (a secondary index of the state machines whose state meets a condition) up to date
+ * during one leader epoch. It evaluates the condition after each state change, and appends a record
+ * when an ID joins or leaves the list.
  *
- * <p>Invariant: while the status names a version, only leaders of that version with this list have
- * changed machines. Any other leader replaces the status before its first command.
+ * <p>A deployment can change the condition, so a status record names the application version that
+ * built the list. A leader with another version starts a {@link ListBackfill}.
+ *
+ * <p>Invariant: while the status names a version, only leaders that run this version and declare
+ * the list have changed states. Any other leader replaces the status before its first command.
  */
 final class ListWriter<S> implements ListBackfill.Target<S> {
   private static final int CHECKS_PER_TICK = 1_000;
@@ -34,17 +39,17 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
   /** Null if this code lacks the list. */
   private final Predicate<? super S> condition;
 
-  private final Map<String, Uncommitted> ahead = new HashMap<>();
+  private final Map<String, Uncommitted> uncommitted = new HashMap<>();
 
   /** Of the last status, which may be uncommitted. */
   private int version;
 
-  /** Null unless one runs. */
-  private ListBackfill<S> fill;
+  /** Null unless a backfill is running. */
+  private ListBackfill<S> backfill;
 
   private Iterator<String> unchecked = Collections.emptyIterator();
   private boolean hasWrongEntries;
-  private boolean hasFilled;
+  private boolean hasStartedBackfill;
 
   /**
    * @param version as {@link ListRecord#versionOf} returns it
@@ -59,8 +64,8 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
     this.condition = leader.logic().lists().get(name);
     if (condition != null && ids.isEmpty() && leader.store().size() == 0) {
       setStatus(ownVersion);
-    } else if (condition == null || needsFill()) {
-      startFill();
+    } else if (condition == null || needsBackfill()) {
+      startBackfill();
     } else if (version > 0) {
       unchecked = leader.store().idsInMemory().iterator();
       timePassed();
@@ -68,17 +73,17 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
   }
 
   /** A new list waits for all replicas (M17), because an older leader would remove it again. */
-  private boolean needsFill() {
+  private boolean needsBackfill() {
     return version < 0
         ? leader.log().version() >= ownVersion
         : version != ownVersion || hasWrongEntries;
   }
 
-  private void startFill() {
-    hasFilled = true;
-    fill = new ListBackfill<>(leader, ids, this);
+  private void startBackfill() {
+    hasStartedBackfill = true;
+    backfill = new ListBackfill<>(leader, ids, this);
     setStatus(isDeclared() ? 0 : -1);
-    fill.timePassed();
+    backfill.timePassed();
   }
 
   private void setStatus(int next) {
@@ -94,15 +99,15 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
     for (int i = 0; i < CHECKS_PER_TICK && unchecked.hasNext() && !turn.isPaused(); i++) {
       turn.run(this::checkNext);
     }
-    if (fill != null) {
-      fill.timePassed();
-    } else if (!hasFilled && needsFill()) {
-      startFill();
+    if (backfill != null) {
+      backfill.timePassed();
+    } else if (!hasStartedBackfill && needsBackfill()) {
+      startBackfill();
     }
   }
 
   private boolean has(String id) {
-    Uncommitted last = ahead.get(id);
+    Uncommitted last = uncommitted.get(id);
     return last == null ? ids.contains(id) : last.isPresent();
   }
 
@@ -123,7 +128,10 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
     }
   }
 
-  /** Finds a condition that has changed within a version, also if no command meets it. */
+  /**
+   * Checks one cached state against its entry, to detect a condition that was changed without
+   * raising the type's version.
+   */
   private void checkNext() {
     MachineState<S> tip = leader.newest().apply(unchecked.next());
     if (tip != null && tip.state() != null) {
@@ -135,7 +143,7 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
   }
 
   private void check(MachineState<S> tip) {
-    if (version > 0 && !hasWrongEntries && !gives(tip, has(tip.id()))) {
+    if (version > 0 && !hasWrongEntries && !conditionYields(tip, has(tip.id()))) {
       hasWrongEntries = true;
       note(
           tip.id(),
@@ -143,7 +151,7 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
     }
   }
 
-  private boolean gives(MachineState<S> tip, boolean expected) {
+  private boolean conditionYields(MachineState<S> tip, boolean expected) {
     try {
       return leader.store().examine(tip, this::belongs) == expected;
     } catch (MachineFailure e) {
@@ -154,11 +162,11 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
   void append(ListRecord entry) {
     ByteBuffer value = entry.isPresent() ? LengthPrefixedList.NONE : null;
     long offset = leader.log().append(entry.key(), value, List.of(), null);
-    ahead.put(entry.id(), new Uncommitted(offset, entry.isPresent()));
+    uncommitted.put(entry.id(), new Uncommitted(offset, entry.isPresent()));
   }
 
   void committed(String id, long offset) {
-    ahead.computeIfPresent(id, (it, last) -> last.offset() == offset ? null : last);
+    uncommitted.computeIfPresent(id, (it, last) -> last.offset() == offset ? null : last);
   }
 
   @Override
@@ -187,22 +195,22 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
 
   @Override
   public void filled() {
-    fill = null;
+    backfill = null;
     setStatus(isDeclared() ? ownVersion : -1);
   }
 
   boolean isFilling() {
-    return fill != null;
+    return backfill != null;
   }
 
   MachineFailure whyUnfilled() {
-    if (version < 0 && !needsFill()) {
+    if (version < 0 && !needsBackfill()) {
       // Readers wait, because the version rises only a moment after the last node's start.
       return new MachineFailure(
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
           "it is new, and is filled when all replicas run version " + ownVersion);
     }
-    MachineFailure failure = fill == null ? null : fill.failure();
+    MachineFailure failure = backfill == null ? null : backfill.failure();
     return failure != null
         ? failure
         : new MachineFailure(
@@ -210,8 +218,8 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
   }
 
   void close() {
-    if (fill != null) {
-      fill.close();
+    if (backfill != null) {
+      backfill.close();
     }
   }
 }

@@ -23,8 +23,12 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * The lists of one partition (E12, E13). Each replica keeps their committed entries, also those of
- * lists that its code lacks.
+ * Holds and serves the lists of one partition replica. A list is a secondary index with the sorted
+ * IDs of the state machines whose state meets a condition, such as all unpaid orders (E12, E13).
+ *
+ * <p>Only the leader evaluates conditions, and it writes the changes to the log. Every replica
+ * applies them, even for lists that its own release does not declare, as happens in a rolling
+ * upgrade.
  */
 public final class MachineLists<S> {
   private static final int PAGE_CHARS = 32 << 10;
@@ -99,7 +103,7 @@ public final class MachineLists<S> {
     return changes;
   }
 
-  /** A machine may always move from one list to another. */
+  /** Rejects only net growth when memory is full, so an ID can always move between lists. */
   public void requireRoom(List<ListRecord> changes) {
     if (!changes.isEmpty()
         && !memory.hasRoom(0)

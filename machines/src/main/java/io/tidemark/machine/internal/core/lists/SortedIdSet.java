@@ -14,9 +14,10 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * A sorted set of IDs in little memory. It has blocks of neighbours, and each block is one text.
- * There, an ID is the length of the prefix that it shares with the one before, its rest, and a zero
- * (front coding).
+ * Stores the sorted state machine IDs of a secondary index in much less memory than a {@code
+ * TreeSet<String>}. Up to 64 consecutive IDs are packed into one string with front coding: each ID
+ * is written as the length of the prefix that it shares with its predecessor, the remaining
+ * characters, and a zero.
  */
 final class SortedIdSet {
   private static final int MAX_IDS = 64;
@@ -40,7 +41,7 @@ final class SortedIdSet {
     return blocks.isEmpty();
   }
 
-  /** Each command asks this, so it builds no IDs. */
+  /** Avoids creating a string per ID, because this runs for every state change. */
   boolean contains(String id) {
     Map.Entry<String, String> block = blocks.floorEntry(id);
     return block != null && anyIn(block.getValue(), id::contentEquals);

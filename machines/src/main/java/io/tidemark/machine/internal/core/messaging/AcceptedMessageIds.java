@@ -16,11 +16,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** The last accepted message of each lane that ends at this partition (E3). */
+/**
+ * Deduplicates the messages that a partition's state machines receive from other state machines.
+ * Senders retry until they get an acknowledgement, but always send in order, so it is enough to
+ * remember the ID of the last message accepted from each sending partition (E3). These IDs are
+ * stored in the log, and so survive a failover.
+ */
 public final class AcceptedMessageIds {
   public static final char KIND = 'a';
 
-  /** The epoch comes first, because offsets return when the sender's log loses its end. */
+  /**
+   * IDs are ordered by epoch first, because offsets are reused if the sender's log loses its tail.
+   */
   public record LastAcceptedId(int epoch, long offset) {
     public static final LastAcceptedId NONE = new LastAcceptedId(-1, -1);
   }
@@ -42,7 +49,9 @@ public final class AcceptedMessageIds {
     }
   }
 
-  /** A leader appends to a copy, which ends with its epoch. */
+  /**
+   * Returns a copy for a leader's uncommitted changes, which is dropped when the leader steps down.
+   */
   AcceptedMessageIds copy() {
     AcceptedMessageIds copy = new AcceptedMessageIds();
     copy.marks.putAll(marks);
@@ -53,10 +62,12 @@ public final class AcceptedMessageIds {
     return marks.getOrDefault(from, LastAcceptedId.NONE);
   }
 
-  boolean covers(PartitionId from, MessageEnvelope it) {
+  boolean covers(PartitionId from, MessageEnvelope envelope) {
     LastAcceptedId mark = marks.get(from);
     return mark != null
-        && (it.epoch() == mark.epoch() ? it.offset() <= mark.offset() : it.epoch() < mark.epoch());
+        && (envelope.epoch() == mark.epoch()
+            ? envelope.offset() <= mark.offset()
+            : envelope.epoch() < mark.epoch());
   }
 
   void append(PartitionId from, MessageEnvelope last, ReplicatedStateLog log) {
@@ -65,7 +76,10 @@ public final class AcceptedMessageIds {
     log.append(keyOf(from), value, List.of(), null);
   }
 
-  /** Each later leader knows of the deletion too, and refuses the topic's messages. */
+  /**
+   * Forgets senders whose topic was deleted. That cannot admit duplicates, because every later
+   * leader also knows of the deletion and rejects the topic's messages.
+   */
   void removeDeleted(MetadataImage image, ReplicatedStateLog log) {
     for (PartitionId from : marks.keySet().stream().filter(image::isDeleted).toList()) {
       marks.remove(from);

@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The oldest pending messages of a lane, without a gap (E3).
+ * A batch of messages between state machines, as the sending partition's leader transmits it to the
+ * receiving partition's leader. It holds the oldest unacknowledged messages in order and without
+ * gaps, so the receiver can detect duplicates from the last ID that it accepted (E3).
  *
  * @param cluster the sender's cluster ID (E7)
  * @param type of the sending machines

@@ -27,18 +27,20 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Delivers a leader's pending messages to one partition, and retries for ever (E2).
+ * Delivers state machine messages from the partition that this node leads to one receiving
+ * partition. It sends one batch at a time, and retries until the receiver acknowledges it (E2).
+ * Messages are cached while memory allows, and are otherwise read back from the log.
  *
- * <p>Invariant: each delivery begins with the oldest pending message. So however late it arrives,
- * the receiver has accepted all messages before it (E3).
+ * <p>Invariant: every batch begins with the oldest unacknowledged message. Even a delayed or
+ * repeated batch therefore cannot overtake an earlier message (E3).
  */
 public final class MessageChannel {
   private static final int BATCH_BYTES = 128 << 10;
 
-  /** For all lanes of a partition together. They read further messages from the log. */
-  private static final int MAX_KEPT_BYTES = 16 << 20;
+  /** The cache limit for all channels of a partition together. */
+  private static final int MAX_CACHED_BYTES = 16 << 20;
 
-  /** Of a kept message's objects. */
+  /** The heap overhead of a cached message. */
   private static final int OWN_BYTES = 150;
 
   private static final long MAX_PAUSE_NANOS = 500_000_000;
@@ -48,7 +50,7 @@ public final class MessageChannel {
 
   private static final long STALLED_NANOS = 5_000_000_000L;
 
-  /** What the lanes of a partition share. */
+  /** What the channels of one sending partition share. */
   public record Sender(
       String type,
       ReplicatedStateContext host,
@@ -61,8 +63,8 @@ public final class MessageChannel {
   private final PartitionId to;
   private final Queue<Entry> queue;
   private final Runnable acknowledged;
-  private Map<Long, ByteBuffer> kept = new HashMap<>();
-  private long keptBytes;
+  private Map<Long, ByteBuffer> cached = new HashMap<>();
+  private long cachedBytes;
 
   /** Whether a read or a delivery is under way. */
   private boolean isBusy;
@@ -94,16 +96,16 @@ public final class MessageChannel {
   }
 
   private boolean hasRoom() {
-    return sender.memory().bytes() < MAX_KEPT_BYTES && !sender.memory().isScarce();
+    return sender.memory().bytes() < MAX_CACHED_BYTES && !sender.memory().isScarce();
   }
 
   private void keep(long offset, ByteBuffer value) {
-    kept.put(offset, value);
+    cached.put(offset, value);
     count((long) OWN_BYTES + value.remaining());
   }
 
   private void count(long bytes) {
-    keptBytes += bytes;
+    cachedBytes += bytes;
     sender.memory().add(bytes);
   }
 
@@ -140,7 +142,7 @@ public final class MessageChannel {
   private void send(List<Entry> batch) {
     List<ByteBuffer> values = new ArrayList<>(batch.size());
     for (Entry entry : batch) {
-      ByteBuffer value = kept.get(entry.offset());
+      ByteBuffer value = cached.get(entry.offset());
       if (value == null) {
         host.askLog(
             FetchRequest.reader(host.partition(), -1, entry.offset(), 0, BATCH_BYTES),
@@ -181,7 +183,7 @@ public final class MessageChannel {
     } catch (CorruptRecordException e) {
       error = e.getMessage();
     }
-    if (kept.containsKey(offset)) {
+    if (cached.containsKey(offset)) {
       send(batch);
     } else {
       failed("the sender cannot read its log at offset %s: %s".formatted(offset, error));
@@ -190,7 +192,7 @@ public final class MessageChannel {
 
   private void keepFetched(List<Entry> batch, ByteBuffer records) {
     Set<Long> missing = new HashSet<>();
-    batch.stream().map(Entry::offset).filter(it -> !kept.containsKey(it)).forEach(missing::add);
+    batch.stream().map(Entry::offset).filter(it -> !cached.containsKey(it)).forEach(missing::add);
     for (RecordBatch stored : RecordBatches.list(records.duplicate())) {
       if (!stored.checksumMatches()) {
         return;
@@ -224,7 +226,7 @@ public final class MessageChannel {
    */
   boolean removeThrough(AcceptedMessageIds.LastAcceptedId last) {
     while (!queue.isEmpty() && queue.peek().offset() <= last.offset()) {
-      ByteBuffer value = kept.get(queue.peek().offset());
+      ByteBuffer value = cached.get(queue.peek().offset());
       if (value == null) {
         return false;
       }
@@ -239,7 +241,7 @@ public final class MessageChannel {
 
   private void removeOldest() {
     long offset = queue.element().offset();
-    count(-((long) OWN_BYTES + kept.remove(offset).remaining()));
+    count(-((long) OWN_BYTES + cached.remove(offset).remaining()));
     sender.pending().removeBelow(queue, offset + 1);
     failure = null;
     acknowledged.run();
@@ -251,18 +253,20 @@ public final class MessageChannel {
     retryAt =
         host.now() + 1 + Math.min(MAX_PAUSE_NANOS, (host.now() - failingSince) / PAUSE_FRACTION);
     isBusy = false;
-    if (kept.size() > 1 && stall() != null) {
-      // The lanes that work need the memory.
-      forget();
+    if (cached.size() > 1 && stall() != null) {
+      // Free the cache of a stalled channel for the channels that can still deliver.
+      clearCache();
     }
   }
 
-  private void forget() {
-    kept = new HashMap<>();
-    count(-keptBytes);
+  private void clearCache() {
+    cached = new HashMap<>();
+    count(-cachedBytes);
   }
 
-  /** Why it has failed for longer than a fail-over takes; or null. */
+  /**
+   * Returns the reason if deliveries have failed for longer than a failover takes, or else null.
+   */
   String stall() {
     return !queue.isEmpty() && host.now() - failingSince >= STALLED_NANOS ? failure : null;
   }
@@ -273,6 +277,6 @@ public final class MessageChannel {
 
   void close() {
     isClosed = true;
-    forget();
+    clearCache();
   }
 }

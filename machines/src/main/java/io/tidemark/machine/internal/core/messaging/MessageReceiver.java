@@ -18,10 +18,12 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Accepts the messages of deliveries on a leader, each once and in its lane's order. It lives for
- * one epoch.
+ * Receives batches of messages from other state machines on a partition's leader, drops duplicates,
+ * and runs the remaining messages as commands in the order in which each partition sent them. An
+ * instance lives for one leader epoch.
  *
- * <p>Invariant: a group with the effects of messages ends with their lane's mark (E4).
+ * <p>Invariant: the effects of messages commit atomically with the ID of the last accepted message,
+ * so a batch that is resent after a failover takes effect only once (E4).
  */
 public final class MessageReceiver {
   /** Runs messages. */
@@ -79,12 +81,12 @@ public final class MessageReceiver {
 
   private final ReplicatedStateContext host;
   private final ReplicatedStateLog log;
-  private final AcceptedMessageIds marks;
+  private final AcceptedMessageIds acceptedIds;
   private final MessageSender sender;
   private final Runner runner;
   private final TimeSlice turn;
 
-  /** At most one for each lane, in the order of their turns. */
+  /** At most one delivery per sending partition, in the order in which they are served. */
   private final Map<PartitionId, PendingDelivery> open = new LinkedHashMap<>();
 
   private long checkedImage = -1;
@@ -98,7 +100,7 @@ public final class MessageReceiver {
     this.sender = sender;
     this.host = host;
     this.log = log;
-    this.marks = committed.copy();
+    this.acceptedIds = committed.copy();
     this.runner = runner;
     this.turn = log.newTurn(this::resume);
   }
@@ -116,7 +118,7 @@ public final class MessageReceiver {
       answer.accept(refusal);
       return;
     }
-    while (fresh.next() != null && marks.covers(fresh.delivery.from(), fresh.next())) {
+    while (fresh.next() != null && acceptedIds.covers(fresh.delivery.from(), fresh.next())) {
       fresh.accepted++;
     }
     if (fresh.hasResults() && !sender.acknowledgeRequests(fresh.delivery)) {
@@ -132,16 +134,16 @@ public final class MessageReceiver {
     resume();
   }
 
-  private SessionResponse refusalOf(PendingDelivery it) {
-    if (!it.delivery.cluster().equals(Delivery.clusterOf(host.image()))) {
+  private SessionResponse refusalOf(PendingDelivery pending) {
+    if (!pending.delivery.cluster().equals(Delivery.clusterOf(host.image()))) {
       return SessionResponse.failed(ErrorCode.INVALID_REQUEST, "it belongs to another cluster");
     }
-    TopicImage from = host.image().topicsById().get(it.delivery.from().topicId());
-    if (from == null || !from.name().equals(TopicName.MACHINES + it.delivery.type())) {
+    TopicImage from = host.image().topicsById().get(pending.delivery.from().topicId());
+    if (from == null || !from.name().equals(TopicName.MACHINES + pending.delivery.type())) {
       return SessionResponse.failed(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "it does not know the sender's topic");
     }
-    if (it.messages.stream().anyMatch(one -> ParkedMessages.bytesOf(one) > host.maxBytes())) {
+    if (pending.messages.stream().anyMatch(one -> ParkedMessages.bytesOf(one) > host.maxBytes())) {
       return SessionResponse.failed(
           ErrorCode.MESSAGE_TOO_LARGE,
           "a message is too large; raise Akka's frame size on all nodes");
@@ -153,9 +155,9 @@ public final class MessageReceiver {
   /** Continues the deliveries that wait for their turn, for a commit or for a machine. */
   public void resume() {
     if (!open.isEmpty()) {
-      for (PendingDelivery it : List.copyOf(open.values())) {
-        if (!it.awaitsLoad && mayRun()) {
-          serve(it);
+      for (PendingDelivery pending : List.copyOf(open.values())) {
+        if (!pending.awaitsLoad && mayRun()) {
+          serve(pending);
         }
       }
     }
@@ -165,66 +167,69 @@ public final class MessageReceiver {
     return !turn.isPaused() && !log.isBusy();
   }
 
-  private void serve(PendingDelivery it) {
-    open.remove(it.delivery.from());
+  private void serve(PendingDelivery pending) {
+    open.remove(pending.delivery.from());
     log.endGroup();
-    int marked = it.accepted;
+    int recorded = pending.accepted;
     boolean goesOn = true;
     while (goesOn) {
-      goesOn = acceptNext(it) && it.next() != null && mayRun();
+      goesOn = acceptNext(pending) && pending.next() != null && mayRun();
       // As for commands, the largest possible step must still fit into the batch.
-      if (it.accepted > marked && (!goesOn || log.openBytes() >= host.maxBytes() / 12)) {
-        marked = it.accepted;
-        marks.append(it.delivery.from(), it.messages.get(marked - 1), log);
+      if (pending.accepted > recorded && (!goesOn || log.openBytes() >= host.maxBytes() / 12)) {
+        recorded = pending.accepted;
+        acceptedIds.append(pending.delivery.from(), pending.messages.get(recorded - 1), log);
         log.endGroup();
       }
     }
-    if (it.next() == null || it.refusal != null) {
-      it.acknowledge();
+    if (pending.next() == null || pending.refusal != null) {
+      pending.acknowledge();
     } else {
-      open.put(it.delivery.from(), it);
+      open.put(pending.delivery.from(), pending);
     }
   }
 
   /** Returns false if the message must wait for its machine, or is refused. */
-  private boolean acceptNext(PendingDelivery it) {
-    MessageEnvelope next = it.next();
+  private boolean acceptNext(PendingDelivery pending) {
+    MessageEnvelope next = pending.next();
     if (runner.prepare(next.to())) {
-      turn.run(() -> accept(it, next));
-      return it.refusal == null;
+      turn.run(() -> accept(pending, next));
+      return pending.refusal == null;
     }
-    it.awaitsLoad = runner.afterLoad(next.to(), () -> loaded(it));
-    if (!it.hasPrefetched) {
-      it.hasPrefetched = true;
-      it.messages.stream().skip(it.accepted).forEach(later -> runner.prepare(later.to()));
+    pending.awaitsLoad = runner.afterLoad(next.to(), () -> loaded(pending));
+    if (!pending.hasPrefetched) {
+      pending.hasPrefetched = true;
+      pending.messages.stream().skip(pending.accepted).forEach(later -> runner.prepare(later.to()));
     }
     return false;
   }
 
-  private void accept(PendingDelivery it, MessageEnvelope next) {
+  private void accept(PendingDelivery pending, MessageEnvelope next) {
     try {
-      long asker = ResultCommand.askerOf(it.delivery.from().topicId());
-      runner.accept(new ReceivedMessage(it.delivery.type(), asker, next));
-      it.accepted++;
+      long asker = ResultCommand.askerOf(pending.delivery.from().topicId());
+      runner.accept(new ReceivedMessage(pending.delivery.type(), asker, next));
+      pending.accepted++;
     } catch (MachineFailure e) {
-      it.refusal = e;
+      pending.refusal = e;
     }
   }
 
-  /** The message runs without waiting for a turn, because its machine may soon leave the heap. */
-  private void loaded(PendingDelivery it) {
-    it.awaitsLoad = false;
-    if (open.get(it.delivery.from()) == it) {
-      serve(it);
+  /**
+   * Runs the message at once, because its receiver could be passivated again before the next time
+   * slice.
+   */
+  private void loaded(PendingDelivery pending) {
+    pending.awaitsLoad = false;
+    if (open.get(pending.delivery.from()) == pending) {
+      serve(pending);
     }
   }
 
   public void timePassed() {
     resume();
-    // An open delivery may still move a mark.
+    // Wait for open deliveries, which could write a removed sender's last accepted ID again.
     if (checkedImage != host.image().nextOffset() && open.isEmpty()) {
       checkedImage = host.image().nextOffset();
-      marks.removeDeleted(host.image(), log);
+      acceptedIds.removeDeleted(host.image(), log);
     }
   }
 

@@ -35,38 +35,41 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 
 /**
- * Appends a leader's messages, and passes the committed ones to their lanes (E2). It lives for one
- * epoch.
+ * Sends messages from one partition's state machines to other state machines, like a transactional
+ * outbox. The leader appends each message together with the sender's events, and passes it to the
+ * {@link MessageChannel} for the receiving partition only after the commit. A receiver therefore
+ * never sees a message from a command that is lost in a failover (E2). An instance lives for one
+ * leader epoch.
  */
 public final class MessageSender {
   /** What the record of a failure may take in addition to twice the size of its message. */
   private static final int FAILURE_BYTES = 1_500;
 
-  /** The lanes to one topic. */
+  /** The channels to all partitions of one receiving type. */
   private final class Route {
     private final Target target;
 
     /** Null while the type has none. */
     private final UUID topic;
 
-    private final List<MessageChannel> lanes = new ArrayList<>();
+    private final List<MessageChannel> channels = new ArrayList<>();
 
     /** True at first, because this replica may have led before, and lost its last records. */
-    private boolean isAheadOfLog = true;
+    private boolean hasUnloggedAcks = true;
 
     Route(Target target) {
       this.target = target;
       topic = topicOf(target);
       target.spreadOver(topic == null ? 1 : host.image().topicsById().get(topic).partitions());
       for (Queue<PendingMessages.Entry> queue : target.queues) {
-        PartitionId to = topic == null ? null : new PartitionId(topic, lanes.size());
-        lanes.add(new MessageChannel(sender, to, queue, () -> isAheadOfLog = true));
+        PartitionId to = topic == null ? null : new PartitionId(topic, channels.size());
+        channels.add(new MessageChannel(sender, to, queue, () -> hasUnloggedAcks = true));
       }
     }
 
     void appendAcknowledgement() {
-      if (isAheadOfLog) {
-        isAheadOfLog = false;
+      if (hasUnloggedAcks) {
+        hasUnloggedAcks = false;
         pending.appendAcknowledgement(target, host.applied(), log);
       }
     }
@@ -76,7 +79,9 @@ public final class MessageSender {
     }
 
     boolean isDueSoon() {
-      return isAheadOfLog || isOutdated() || lanes.stream().anyMatch(MessageChannel::isDueSoon);
+      return hasUnloggedAcks
+          || isOutdated()
+          || channels.stream().anyMatch(MessageChannel::isDueSoon);
     }
   }
 
@@ -88,11 +93,11 @@ public final class MessageSender {
   private final Map<Target, Route> routes = new LinkedHashMap<>();
   private final Map<String, ByteBuffer> keys = new HashMap<>();
 
-  /** The offsets of the uncommitted ones. */
+  /** The offsets of uncommitted records that discard messages. */
   private final Set<Long> discards = new HashSet<>();
 
   private int uncommitted;
-  private boolean hasNews;
+  private boolean hasNewMessages;
 
   public MessageSender(MessageChannel.Sender sender, ReplicatedStateLog log) {
     this.sender = sender;
@@ -117,17 +122,18 @@ public final class MessageSender {
   public long checkedBytesOf(String from, List<MachineLogic.Message> messages) {
     long bytes = 0;
     for (int i = 0; i < messages.size(); i++) {
-      MachineLogic.Message it = messages.get(i);
-      Payload command = it.command();
-      long parked = ParkedMessages.bytesOf(from, it.id(), command);
+      MachineLogic.Message message = messages.get(i);
+      Payload command = message.command();
+      long parked = ParkedMessages.bytesOf(from, message.id(), command);
       // A result contains its request.
-      int most = host.maxBytes() / (it.wantsResult() ? 2 : 1);
+      int most = host.maxBytes() / (message.wantsResult() ? 2 : 1);
       if (parked > most) {
         String what = "its message %s to machine '%s' of type '%s'";
         MachineFailure.requireFits(
-            parked, most, what.formatted(command.type(), it.id(), it.type()));
+            parked, most, what.formatted(command.type(), message.id(), message.type()));
       }
-      int texts = from.length() + it.id().length() + it.type().length() + command.type().length();
+      int texts =
+          from.length() + message.id().length() + message.type().length() + command.type().length();
       bytes += MachineRecords.RECORD_BYTES + 3L * texts + command.bytes().remaining();
     }
     return bytes;
@@ -135,11 +141,12 @@ public final class MessageSender {
 
   public void append(String from, List<MachineLogic.Message> messages) {
     for (int i = 0; i < messages.size(); i++) {
-      MachineLogic.Message it = messages.get(i);
+      MachineLogic.Message message = messages.get(i);
       int epoch = host.image().partition(host.partition()).leaderEpoch();
       log.append(
-          keys.computeIfAbsent(it.type(), PendingMessages::keyOf),
-          new MessageEnvelope(epoch, log.nextOffset(), from, it.id(), roleOf(it), it.command())
+          keys.computeIfAbsent(message.type(), PendingMessages::keyOf),
+          new MessageEnvelope(
+                  epoch, log.nextOffset(), from, message.id(), roleOf(message), message.command())
               .value(),
           PendingMessages.HEADERS,
           null);
@@ -147,23 +154,25 @@ public final class MessageSender {
     }
   }
 
-  private static MessageEnvelope.Role roleOf(MachineLogic.Message it) {
-    if (it.wantsResult()) {
+  private static MessageEnvelope.Role roleOf(MachineLogic.Message message) {
+    if (message.wantsResult()) {
       return MessageEnvelope.Role.REQUEST;
     }
-    return ResultCommand.isOne(it.command())
+    return ResultCommand.isOne(message.command())
         ? MessageEnvelope.Role.RESULT
         : MessageEnvelope.Role.COMMAND;
   }
 
-  /** Its own acknowledgements say nothing new. */
+  /**
+   * Applies a committed message or discard. The leader has already applied its acknowledgements.
+   */
   public void committed(Record record) {
     if (PendingMessages.isMessage(record)) {
       Target target = pending.targetOf(record.key());
       Route route = routes.computeIfAbsent(target, Route::new);
-      route.lanes.get(pending.add(target, record)).offer(record);
+      route.channels.get(pending.add(target, record)).offer(record);
       uncommitted--;
-      hasNews = true;
+      hasNewMessages = true;
     } else if (discards.remove(record.offset())) {
       pending.apply(record);
       renewRoute(pending.targetOf(record.key()));
@@ -234,19 +243,19 @@ public final class MessageSender {
   }
 
   private void renewRoute(Target target) {
-    routes.get(target).lanes.forEach(MessageChannel::close);
+    routes.get(target).channels.forEach(MessageChannel::close);
     routes.put(target, new Route(target));
   }
 
   public void afterApply() {
-    if (hasNews) {
-      hasNews = false;
+    if (hasNewMessages) {
+      hasNewMessages = false;
       advance();
     }
   }
 
   private void advance() {
-    routes.values().forEach(it -> it.lanes.forEach(MessageChannel::advance));
+    routes.values().forEach(it -> it.channels.forEach(MessageChannel::advance));
   }
 
   /**
@@ -259,7 +268,7 @@ public final class MessageSender {
     for (Route route : routes.values()) {
       if (route.target.type.equals(results.type())) {
         if (route.isOutdated()
-            || !route.lanes.get(results.from().partition()).removeThrough(results.accepted())) {
+            || !route.channels.get(results.from().partition()).removeThrough(results.accepted())) {
           return false;
         }
         route.appendAcknowledgement();
@@ -301,12 +310,13 @@ public final class MessageSender {
     Map<String, String> waiting = new TreeMap<>();
     routes.forEach(
         (target, route) ->
-            route.lanes.forEach(lane -> waiting.computeIfAbsent(target.type, it -> lane.stall())));
+            route.channels.forEach(
+                channel -> waiting.computeIfAbsent(target.type, it -> channel.stall())));
     long ageMs = pending.size() == 0 ? 0 : pending.oldestAgeMs(log.timestamp());
     return new MessagesStatus(pending.size(), parked, ageMs, Collections.unmodifiableMap(waiting));
   }
 
   public void close() {
-    routes.values().forEach(it -> it.lanes.forEach(MessageChannel::close));
+    routes.values().forEach(it -> it.channels.forEach(MessageChannel::close));
   }
 }

@@ -3,10 +3,12 @@ package io.tidemark.machine.internal.core.messaging;
 import java.util.Map;
 
 /**
- * The messages of one replica.
+ * The backlog of messages between state machines that one partition replica reports for metrics and
+ * the status command.
  *
  * @param pending sent and committed, but not acknowledged
- * @param parked received ones that have failed, and those behind them (E6)
+ * @param parked received messages whose handler has failed, and the messages queued behind them
+ *     (E6)
  * @param oldestPendingMs the age of the oldest pending one; 0 without one, and on a follower
  * @param waiting by receiving type: why it has accepted nothing for 5 s; only a leader knows that
  */

@@ -28,11 +28,15 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * The received messages that have failed, and the later ones between the same two machines (E6).
- * Each is a timer of its receiver, with a number in its key and an endless delay. One record for
- * each pair has the numbers of its queue, and makes the first timer due.
+ * Queues received messages whose handler has failed, so that they can be retried without blocking
+ * the rest of the partition. Later messages between the same two state machines join the queue to
+ * preserve their order (E6).
  *
- * <p>Invariant: only the first message of a queue runs, or is discarded.
+ * <p>To reuse the retry mechanism of timers, each message is stored as a timer of its receiver,
+ * with a sequence number in its key and an infinite delay. One further record per queue holds the
+ * range of sequence numbers, and applying it makes the first timer due.
+ *
+ * <p>Invariant: only the first message of a queue can run or be discarded.
  */
 public final class ParkedMessages {
   public static final char KIND = 'q';
@@ -54,10 +58,10 @@ public final class ParkedMessages {
    * @param prefix of the timers' keys. It has a hash of the sender, whose ID may be too long
    */
   private record Pair(String id, String prefix) {
-    static Pair of(ReceivedMessage it) {
-      byte[] sender = (it.type() + "/" + it.envelope().from()).getBytes(UTF_8);
+    static Pair of(ReceivedMessage message) {
+      byte[] sender = (message.type() + "/" + message.envelope().from()).getBytes(UTF_8);
       String hash = Long.toHexString(UUID.nameUUIDFromBytes(sender).getLeastSignificantBits());
-      return new Pair(it.envelope().to(), NAME + "." + hash + ".");
+      return new Pair(message.envelope().to(), NAME + "." + hash + ".");
     }
 
     static Pair ofTimer(String id, String key) {
@@ -76,21 +80,21 @@ public final class ParkedMessages {
   private record Change(long offset, Range range) {}
 
   private final MachineTimers timers;
-  private final MonotonicClusterTime stopwatch;
+  private final MonotonicClusterTime clusterTime;
   private final MemoryAccount memory;
 
-  /** A head holds a range. */
+  /** Stores each queue's range in the two numbers of a {@link StreamHead}. */
   private final StreamIndex queues;
 
-  /** The last one of each key. */
+  /** The latest uncommitted change of each queue. */
   private final Map<ByteBuffer, Change> uncommitted = new HashMap<>();
 
   private long size;
 
   public ParkedMessages(
-      MachineTimers timers, MonotonicClusterTime stopwatch, MemoryAccount memory, UUID salt) {
+      MachineTimers timers, MonotonicClusterTime clusterTime, MemoryAccount memory, UUID salt) {
     this.timers = timers;
-    this.stopwatch = stopwatch;
+    this.clusterTime = clusterTime;
     this.memory = memory;
     this.queues = new StreamIndex(salt);
   }
@@ -105,8 +109,8 @@ public final class ParkedMessages {
     return new ReceivedMessage(in.text(), in.number(), MessageEnvelope.read(in.rest()));
   }
 
-  static long bytesOf(MessageEnvelope it) {
-    return bytesOf(it.from(), it.to(), it.payload());
+  static long bytesOf(MessageEnvelope envelope) {
+    return bytesOf(envelope.from(), envelope.to(), envelope.payload());
   }
 
   /** The most that the records of a parked message take. They have the receiver five times. */
@@ -171,7 +175,7 @@ public final class ParkedMessages {
       ReceivedMessage message, Consumer<TimerRecord> appendTimer, ReplicatedStateLog log) {
     Pair pair = Pair.of(message);
     Range range = newest(pair);
-    // No number returns, so a repeated request to discard cannot meet another message.
+    // Never reuse a sequence number, or a repeated discard request could hit another message.
     range = range.size() > 0 ? range : new Range(log.nextOffset(), log.nextOffset());
     Payload stored =
         new Payload(
@@ -183,7 +187,7 @@ public final class ParkedMessages {
                 .toBuffer());
     MachineLogic.Timer timer =
         new MachineLogic.Timer(pair.prefix() + range.end(), stored, Long.MAX_VALUE, -1);
-    appendTimer.accept(new TimerRecord(pair.id(), timer, stopwatch.read()));
+    appendTimer.accept(new TimerRecord(pair.id(), timer, clusterTime.read()));
     append(pair, new Range(range.first(), range.end() + 1), log);
   }
 
@@ -193,7 +197,7 @@ public final class ParkedMessages {
     Range before = newest(pair);
     append(pair, new Range(before.first() + 1, before.end()), log);
     int next = 1;
-    while (next <= WOKEN && wake(pair.timerKey(before.first() + next), stopwatch.read())) {
+    while (next <= WOKEN && wake(pair.timerKey(before.first() + next), clusterTime.read())) {
       next++;
     }
   }
@@ -209,7 +213,7 @@ public final class ParkedMessages {
     uncommitted.clear();
   }
 
-  /** The committed ones. */
+  /** Returns the number of committed messages in all queues. */
   public long size() {
     return size;
   }

@@ -28,11 +28,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The committed messages of a partition that are not acknowledged, on each replica. Their bytes
- * stay in the log.
+ * Tracks the messages that a partition's state machines have sent but whose receivers have not
+ * acknowledged them. Every replica keeps this index, so a new leader can resume delivery. The
+ * message bodies stay in the log.
  *
- * <p>All messages to one type share a key. An acknowledgement has that key too, and replaces all
- * records before the oldest pending message (E4). So messages leave no tombstones.
+ * <p>All messages to one state machine type share a record key. An acknowledgement record with that
+ * key lets compaction remove everything before the oldest pending message, so no tombstone per
+ * message is needed (E4).
  */
 public final class PendingMessages {
   public static final char KIND = 'm';
@@ -40,7 +42,7 @@ public final class PendingMessages {
   /** A message replaces nothing, and can be read by its offset. */
   static final List<Header> HEADERS = new StreamLinkHeader(-1, 0).headers(0);
 
-  /** With its place in a queue. */
+  /** The heap size of an entry, including its queue node. */
   private static final int ENTRY_BYTES = 64;
 
   /** A partition with fewer messages is not what fills the memory. */
@@ -48,7 +50,7 @@ public final class PendingMessages {
 
   private static final int OVERDRAFT_FRACTION = 3;
 
-  /** It has the hashes of both machines' IDs. */
+  /** A pending message. {@code from} and {@code to} are hash codes of state machine IDs. */
   record Entry(long offset, int from, int to, int bytes, long sentMs) {}
 
   /** The messages to one type. */
@@ -126,15 +128,15 @@ public final class PendingMessages {
 
   /** Returns the receiving partition. */
   int add(Target target, Record message) {
-    MessageEnvelope it = MessageEnvelope.read(message.value());
+    MessageEnvelope envelope = MessageEnvelope.read(message.value());
     int bytes = message.value().remaining();
     size++;
     memory.add(ENTRY_BYTES);
     return target.add(
         new Entry(
             message.offset(),
-            it.from().hashCode(),
-            it.to().hashCode(),
+            envelope.from().hashCode(),
+            envelope.to().hashCode(),
             bytes,
             message.timestamp()));
   }
@@ -148,7 +150,7 @@ public final class PendingMessages {
     memory.set(size * ENTRY_BYTES);
   }
 
-  /** Appends the offset from which each lane's messages are pending. */
+  /** Appends the offset of the oldest pending message for each receiving partition. */
   void appendAcknowledgement(Target target, long applied, ReplicatedStateLog log) {
     List<Long> firsts =
         target.queues.stream().map(it -> it.isEmpty() ? applied : it.peek().offset()).toList();
@@ -174,8 +176,8 @@ public final class PendingMessages {
   }
 
   /**
-   * Stops a backlog of work that has no client, before it ends the JVM. Such work may exceed the
-   * memory's limit, because it must run to free memory.
+   * Throws before a backlog caused by timers and messages exhausts the heap. Unlike client
+   * commands, these may exceed the memory limit by a third, because they must run to free memory.
    */
   public void requireOverdraft(long backlog, String what) {
     if (backlog >= ASSURED_BACKLOG && !memory.hasRoom(-memory.limit() / OVERDRAFT_FRACTION)) {

@@ -8,13 +8,14 @@ import io.tidemark.machine.internal.core.model.ResultCommand;
 import java.util.UUID;
 
 /**
- * A message at its receiver.
+ * A message from another state machine, together with what the receiving partition must know about
+ * the sender to address a reply.
  *
  * @param type of the sending machine
  * @param asker see {@link ResultCommand#askerOf}
  */
 public record ReceivedMessage(String type, long asker, MessageEnvelope envelope) {
-  /** Returns whether it is a result for which another topic has asked. */
+  /** Returns whether this is a reply to a removed type that had the same name as the receiver's. */
   public boolean isStray(UUID topic) {
     Payload command = envelope.payload();
     return ResultCommand.isOne(command)

@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Stores a call as a timer with a reserved key and no delay. The record is written again after each
- * failed attempt, and a parked result or failure replaces it under the same key. So one tombstone
- * ends the call at any stage (E9).
+ * Encodes a state machine's external calls (side effects such as HTTP requests) as timer records
+ * with a reserved key and no delay, so that they share the timers' durable storage and index.
+ *
+ * <p>The record is rewritten after each failed attempt. If the handler of the call's outcome fails,
+ * that outcome is stored under the same key. One tombstone therefore ends a call at any stage (E9).
  */
 public final class ExternalCallRecords {
   private static final String PREFIX = "tidemark.call.";

@@ -6,7 +6,9 @@ import io.tidemark.internal.stream.FieldWriter;
 import java.nio.ByteBuffer;
 
 /**
- * A command or a query for one machine, as a client sends it.
+ * The wire format of a client's request to a state machine partition. It usually carries a
+ * serialized command or query for one state machine ID, but the operation can also select an
+ * administrative request, such as retrying a failed timer.
  *
  * @param key the idempotency key, or the key of the timer that the operation names; empty for none
  */

@@ -5,11 +5,15 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** A call or a record has failed. That concerns only its machine (M14, M15). */
+/**
+ * Reports that a request or an event could not be processed for one state machine, for example
+ * because a handler threw or a limit was reached. The runtime catches this exception and reports
+ * it, so the other state machines of the partition keep running (M14, M15).
+ */
 public final class MachineFailure extends RuntimeException {
   public final ErrorCode error;
 
-  /** What this replica lacks for the call; null if it would fail on each one. */
+  /** What a replica would need in order to succeed, or null if another release would not help. */
   public final transient RequiredCapability need;
 
   public final transient List<SerializedThrowable> thrown;
@@ -38,7 +42,10 @@ public final class MachineFailure extends RuntimeException {
     return new MachineFailure(ErrorCode.HANDLER_FAILED, chain.get(0).summary() + root, null, chain);
   }
 
-  /** The same failure of a command or a query. It has a need if this code cannot read that. */
+  /**
+   * Returns this failure, adding a {@link RequiredCapability} if this release cannot deserialize
+   * the request.
+   */
   public MachineFailure of(Payload call, MachineLogic<?> logic) {
     return canRead(logic, call)
         ? this

@@ -10,8 +10,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The application's handlers and serializers for one type of machine. Each method may throw, and
- * any thread may call it.
+ * The interface through which the runtime calls an application's handlers for one state machine
+ * type. Commands, events and replies cross it in serialized form, so the runtime is independent of
+ * the application's classes and of the public API. Every method may throw, and may be called from
+ * any thread.
  *
  * @param <S> type of the state; immutable
  */
@@ -20,12 +22,12 @@ public interface MachineLogic<S> {
    * Where a command runs.
    *
    * @param revision of the command's first record
-   * @param version the highest one that all replicas have had
+   * @param version the highest application version that all replicas have run
    */
   record Context(String machineId, long revision, long timestampMs, int version) {}
 
   /**
-   * A change of a timer.
+   * Starts or cancels a timer.
    *
    * @param command null cancels the timer
    * @param delayMs −1 for a timer with a time
@@ -41,7 +43,7 @@ public interface MachineLogic<S> {
   record Message(String type, String id, Payload command, boolean wantsResult) {}
 
   /**
-   * A change of a call to the outside.
+   * Starts or cancels an external call.
    *
    * @param key empty if the runtime is to generate one
    * @param request null cancels the call

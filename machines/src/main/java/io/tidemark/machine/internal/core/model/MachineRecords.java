@@ -10,8 +10,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * The format of a machine's records. The key is the machine's ID, and a link leads to the record
- * before. An event has a header with its type. A part of a snapshot has another header instead.
+ * Defines how a state machine's events and snapshots are stored as log records.
+ *
+ * <p>The record key is the state machine's ID. A header holds the offset of its previous record, so
+ * one state machine can be loaded without scanning the partition. Another header names the event's
+ * class or marks a part of a snapshot. The keys of all other records, such as timers, begin with a
+ * zero byte and a letter for their kind.
  */
 public final class MachineRecords {
   /** The header of an event, with its type in UTF-8. */
@@ -28,7 +32,10 @@ public final class MachineRecords {
   /** A snapshot in one record, which replaces all before it. */
   public static final char WHOLE = 'w';
 
-  /** The state is taken here. Chunks follow, between newer events. */
+  /**
+   * Marks the offset whose state a large snapshot captures. Its chunks follow, interleaved with
+   * newer events.
+   */
   public static final char BEGIN = 'b';
 
   public static final char CHUNK = 'c';
@@ -40,8 +47,8 @@ public final class MachineRecords {
   public record Part(char kind, String type) {}
 
   /**
-   * What an event has caused on its leader (M16). It follows the link in the same header, which
-   * saves a header's name.
+   * A hash of the leader's state after an event, with which followers detect divergence (M16). To
+   * save space, it shares the header that links to the previous record.
    *
    * @param version of the leader's code
    */

@@ -7,7 +7,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The result of a {@code MachineCall}. A call with an error has changed nothing.
+ * The wire format of the response to a state machine command or query: either a serialized reply or
+ * an error. A request that is answered with an error has changed nothing.
  *
  * @param value null with an error
  * @param reason empty without an error

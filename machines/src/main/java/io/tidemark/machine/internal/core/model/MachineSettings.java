@@ -1,7 +1,8 @@
 package io.tidemark.machine.internal.core.model;
 
 /**
- * The limits of one type of machine, in each partition.
+ * The application version of a state machine type, and its settings for caching, snapshots and
+ * idempotency keys. Limits apply to each partition separately.
  *
  * @param version of the application's code
  * @param idempotencyMs how long the reply of an idempotency key is kept

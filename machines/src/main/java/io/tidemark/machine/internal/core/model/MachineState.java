@@ -4,7 +4,9 @@ import io.tidemark.machine.internal.reflect.StateFingerprint;
 import io.tidemark.machine.internal.reflect.ValueConverters;
 
 /**
- * A machine after one of its records. Immutable.
+ * The state of one state machine as of a log offset, with the bookkeeping that decides when a
+ * snapshot is due and detects mutated or diverged states. It is immutable, so a leader can hold the
+ * committed state for queries alongside newer, uncommitted states for commands.
  *
  * @param offset of that record; −1 for an empty machine
  * @param number how many events it has had
@@ -67,8 +69,8 @@ public record MachineState<S>(
     try {
       return state == null || StateFingerprint.of(state, number, converters) == fingerprint;
     } catch (Throwable e) {
-      // It had a fingerprint before. So a handler has broken it, or changes it in another
-      // partition.
+      // Hashing succeeded earlier, so a handler has corrupted the state, or is modifying a shared
+      // part of it on another partition's thread.
       return false;
     }
   }

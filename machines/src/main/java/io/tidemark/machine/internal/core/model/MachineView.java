@@ -7,7 +7,9 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * One machine as an operator sees it (E15). A text that does not apply is empty.
+ * What the dashboard and the command line show about one state machine: its state, its pending
+ * timers, messages and external calls, and a page of its history (E15). Values are rendered as
+ * text, so these tools do not need the application's classes. Strings that do not apply are empty.
  *
  * @param problem why the state is not shown
  * @param work the parked work first

@@ -7,8 +7,9 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * A message between two machines, as the sender's log has it. Its ID is the leader epoch and the
- * offset of that record (E2).
+ * A message from one state machine to another, as it is stored in the sender's log and transmitted
+ * to the receiver. The leader epoch and offset of its record form the ID by which the receiver
+ * detects duplicates (E2).
  *
  * @param from the ID of the sending machine
  * @param to the ID of the receiving machine

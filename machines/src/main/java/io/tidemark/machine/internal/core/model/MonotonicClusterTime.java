@@ -11,11 +11,14 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * How long a partition has run, in ms, across leaders and restarts (M13). Delays and the age of
- * idempotency keys count on it, so no wall clock can shorten them. Each replica continues from the
- * last reading in the log, with its monotonic clock.
+ * A clock that counts the milliseconds for which a partition has been running, across failovers and
+ * restarts (M13). Timer delays and the retention of idempotency keys use it, so that a jump of a
+ * wall clock cannot, for example, expire a lock early.
  *
- * <p>Invariant: between two readings in the log, it has advanced by at most the real time.
+ * <p>The leader occasionally writes the clock's reading to the log. Each replica continues from the
+ * last logged reading with its own monotonic clock.
+ *
+ * <p>Invariant: between two logged readings, this clock advances by no more than the real time.
  */
 public final class MonotonicClusterTime {
   public static final char KIND = 'w';
@@ -48,7 +51,10 @@ public final class MonotonicClusterTime {
     leads = isLeading;
   }
 
-  /** Also takes a reading below its own: the delays of that leader count from there. */
+  /**
+   * Adopts a logged reading on a follower, even a lower one, because the leader's delays count from
+   * it.
+   */
   public void applied(long ms) {
     if (!leads) {
       readingMs = ms;

@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Work without a caller that has failed, and waits for its next attempt (M19).
+ * Describes one parked item to an operator. A timer, message or external call that fails has no
+ * client to report to, so it is parked: it is kept until a retry succeeds or an operator discards
+ * it (M19).
  *
  * @param id of its machine
  * @param command the stored type of its command
@@ -18,8 +20,8 @@ public record ParkedWorkEntry(String id, String key, String command, long attemp
   public static final String MESSAGE_KEY_PREFIX = "tidemark.message";
 
   /**
-   * The key that operators see. That of a call ends with its record's offset, because an annulment
-   * or a result may replace the call before an operator discards it.
+   * Returns the key that operators see. For an external call it includes the record's offset, so
+   * that a late discard cannot hit a newer call or result under the same key.
    */
   public static String shownKey(String timerKey, long offset) {
     return ExternalCallRecords.isKey(timerKey) ? timerKey + "@" + offset : timerKey;
@@ -58,9 +60,9 @@ public record ParkedWorkEntry(String id, String key, String command, long attemp
   public static Payload encode(List<ParkedWorkEntry> all, int maxBytes) {
     List<ByteBuffer> entries = new ArrayList<>();
     int room = maxBytes / 2;
-    for (ParkedWorkEntry it : all) {
-      FieldWriter out = new FieldWriter().text(it.id).text(it.key).text(it.command);
-      ByteBuffer entry = out.number(it.attempts).text(it.reason).toBuffer();
+    for (ParkedWorkEntry work : all) {
+      FieldWriter out = new FieldWriter().text(work.id).text(work.key).text(work.command);
+      ByteBuffer entry = out.number(work.attempts).text(work.reason).toBuffer();
       room -= entry.remaining();
       if (room < 0) {
         break;

@@ -5,7 +5,11 @@ import io.tidemark.internal.stream.FieldReader;
 import io.tidemark.internal.stream.FieldWriter;
 import java.nio.ByteBuffer;
 
-/** Something that a leader should have, and that a replica may lack because of its code. */
+/**
+ * Names something that only some releases of an application can do, such as deserializing a new
+ * command class. During a rolling upgrade, replicas run different releases. A leader that lacks a
+ * capability asks the other replicas about it, and hands leadership to one that has it.
+ */
 public sealed interface RequiredCapability {
   /** At least this version of the code. */
   record Version(int version) implements RequiredCapability {
@@ -27,7 +31,7 @@ public sealed interface RequiredCapability {
     }
   }
 
-  /** Code that reads all of a command or a query. */
+  /** The ability to deserialize a command or query. */
   record Call(Payload message) implements RequiredCapability {
     @Override
     public ByteBuffer end(FieldWriter out) {
@@ -35,7 +39,7 @@ public sealed interface RequiredCapability {
     }
   }
 
-  /** Code that reads a call to the outside, and has its function. */
+  /** The ability to deserialize an external call and run its function. */
   record Attempt(Payload request) implements RequiredCapability {
     @Override
     public ByteBuffer end(FieldWriter out) {

@@ -6,8 +6,10 @@ import io.tidemark.machine.internal.core.call.StoredFailure;
 import java.util.UUID;
 
 /**
- * The reply to a message or a call, or its final failure, with its request. It runs as a command,
- * so the rules for versions and failures of commands hold for it. No client can send one.
+ * An internal command that tells a state machine the outcome of a message or external call that it
+ * sent earlier. It contains the original request, and either the reply or the final failure.
+ * Running outcomes as commands gives their handlers the same atomicity, versioning and failure
+ * handling as other commands. Clients cannot send one.
  *
  * @param asker see {@link #askerOf}; 0 for a call
  * @param source the type of the machine that has replied; {@link #OUTSIDE} for a call
@@ -53,7 +55,10 @@ public record ResultCommand(long asker, String source, Payload request, Payload 
     return failureIn(reply);
   }
 
-  /** Tells a type from a removed one with the same name, in fewer bytes than its topic's ID. */
+  /**
+   * Returns a short hash of the requester's topic ID, which keeps a recreated type from receiving
+   * replies meant for its removed predecessor.
+   */
   public static long askerOf(UUID topic) {
     return topic.getLeastSignificantBits() & Integer.MAX_VALUE;
   }

@@ -7,8 +7,9 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * An exception of the application's code, on its way to the caller. It is bounded, because the log
- * stores each reply.
+ * Carries the message and stack trace of an exception from a handler on the leader to the client,
+ * which may not have the exception's class. Both are truncated, because replies are stored in the
+ * log.
  *
  * @param text its class and its message
  */
@@ -71,9 +72,9 @@ public record SerializedThrowable(String text, List<StackTraceElement> frames) {
   /** A stack trace without messages, so failures at the same place have equal ones. */
   public static String traceOf(List<SerializedThrowable> chain) {
     StringBuilder out = new StringBuilder();
-    for (SerializedThrowable it : chain) {
-      out.append(out.isEmpty() ? "" : "\nCaused by: ").append(it.text.split(":", 2)[0]);
-      it.frames.forEach(frame -> out.append("\n  at ").append(frame));
+    for (SerializedThrowable thrown : chain) {
+      out.append(out.isEmpty() ? "" : "\nCaused by: ").append(thrown.text.split(":", 2)[0]);
+      thrown.frames.forEach(frame -> out.append("\n  at ").append(frame));
     }
     return "%.16000s".formatted(out);
   }

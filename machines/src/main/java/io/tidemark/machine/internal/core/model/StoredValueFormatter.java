@@ -6,7 +6,11 @@ import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.util.HexFormat;
 
-/** Shows stored bytes to an operator, without the application's classes. */
+/**
+ * Renders serialized commands, events and states as truncated text or hexadecimal for the dashboard
+ * and the command line. It does not deserialize them, so it needs none of the application's
+ * classes.
+ */
 public final class StoredValueFormatter {
   private static final int SHOWN_BYTES = 2_000;
 

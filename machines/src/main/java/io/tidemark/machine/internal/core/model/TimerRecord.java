@@ -9,8 +9,9 @@ import io.tidemark.machine.internal.core.call.StoredFailure;
 import java.nio.ByteBuffer;
 
 /**
- * The start or the cancellation of a machine's timer, as it is in the log. It has a key of its own,
- * and needs no other record.
+ * The log record that starts a state machine's durable timer, or the tombstone that ends it. Each
+ * timer has its own record key and contains the command to run, so it survives the compaction of
+ * the state machine's events. External calls and failed messages are stored in this format too.
  *
  * @param startedMs on the partition's {@code MonotonicClusterTime}
  * @param progress null unless the record holds an external call or its result

@@ -1,8 +1,9 @@
 package io.tidemark.machine.internal.core.model;
 
 /**
- * This code does not fully understand a payload, so it must not act on it. Another release may. The
- * message names the type, the field and the remedy.
+ * Reports that this release of the application cannot fully deserialize a command, event or state,
+ * typically because another release wrote it. Using a partly understood value would make replicas
+ * diverge. The message names the type, the field and the remedy.
  */
 public final class UnreadablePayloadException extends IllegalArgumentException {
   public UnreadablePayloadException(String message) {

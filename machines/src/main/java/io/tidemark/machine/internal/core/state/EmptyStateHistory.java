@@ -20,11 +20,15 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The empty states of a partition's leaders. A machine's first event, and its deletion, mean
- * something only together with an empty state, and a release can change that (M10).
+ * Records in a partition's log which empty (initial) state each leader's release used.
  *
- * <p>Invariant: a leader's empty state is the last one in the log. So the log has one more for each
- * time that the lead has passed to a release with another one.
+ * <p>A state machine's first event is applied to the empty state, and a deleted state machine
+ * returns to it. If a release changed the initial balance from 0 to 10, replaying old events would
+ * silently change every account. Replay therefore starts from the empty state that was in force at
+ * the first event's offset (M10).
+ *
+ * <p>Invariant: the last empty state in the log is the current leader's. A new leader appends its
+ * own if it differs.
  */
 public final class EmptyStateHistory<S> {
   public static final char KIND = 'e';
@@ -51,7 +55,7 @@ public final class EmptyStateHistory<S> {
   private long ofDeletedOffset = -1;
 
   /** While it leads: the offset of its empty state; −1 if that does not fit into the log. */
-  private long own;
+  private long ownOffset;
 
   private boolean hasNotedDeletion;
 
@@ -95,7 +99,7 @@ public final class EmptyStateHistory<S> {
   public void lead(ReplicatedStateLog log, int maxBytes) {
     hasNotedDeletion = ofDeleted != null && ofDeleted.isOwn();
     // The oldest one, because the most releases read it as their own.
-    own =
+    ownOffset =
         byOffset.entrySet().stream()
             .filter(it -> it.getValue().isOwn())
             .mapToLong(Map.Entry::getKey)
@@ -104,7 +108,7 @@ public final class EmptyStateHistory<S> {
     if (byOffset.isEmpty() || !byOffset.lastEntry().getValue().isOwn()) {
       ByteBuffer value = shared.bytes.end(new FieldWriter());
       if (value.remaining() > maxBytes) {
-        own = -1;
+        ownOffset = -1;
       } else {
         log.append(
             MachineRecords.key(KIND, "", String.valueOf(log.nextOffset())), value, List.of(), null);
@@ -120,19 +124,19 @@ public final class EmptyStateHistory<S> {
 
   /** A machine before its first record, which has this offset. Throws if that is unreadable. */
   MachineState<S> before(String id, long offset) {
-    Map.Entry<Long, Stored> then = byOffset.floorEntry(offset);
-    return then == null || then.getValue().isOwn()
+    Map.Entry<Long, Stored> inForce = byOffset.floorEntry(offset);
+    return inForce == null || inForce.getValue().isOwn()
         ? of(id)
         : MachineFailure.guarded(
             () ->
                 MachineState.of(
-                    id, -1, 0, logic.restore(then.getValue().payload()), logic.converters()));
+                    id, -1, 0, logic.restore(inForce.getValue().payload()), logic.converters()));
   }
 
   /** Whether the machine's last record is from a release with a declared former empty state. */
   public boolean isFromFormerRelease(MachineState<S> tip) {
-    Map.Entry<Long, Stored> then = byOffset.floorEntry(tip.offset());
-    return then != null && !then.getValue().isOwn() && then.getValue().problem() == null;
+    Map.Entry<Long, Stored> inForce = byOffset.floorEntry(tip.offset());
+    return inForce != null && !inForce.getValue().isOwn() && inForce.getValue().problem() == null;
   }
 
   /** Whether the machine has the empty state of the release that wrote its last record. */
@@ -173,7 +177,7 @@ public final class EmptyStateHistory<S> {
           ANY_NEW,
           List.of());
     }
-    if (own < 0) {
+    if (ownOffset < 0) {
       return new MachineFailure(
           ErrorCode.MESSAGE_TOO_LARGE,
           "its empty state does not fit into one record; begin with a smaller one");
@@ -181,21 +185,24 @@ public final class EmptyStateHistory<S> {
     return null;
   }
 
-  /** Also if no tombstone may stand for it yet. */
+  /** Returns whether the state is empty, even if its tombstone must still wait. */
   public boolean isEmpty(S state) {
     return shared.isEqualTo(state) && logic.mayDelete(state, Integer.MAX_VALUE);
   }
 
   /** Whether a tombstone may stand for this state. */
   public boolean mayDelete(S state, int version) {
-    return shared.isEqualTo(state) && knowsDeleted() && own >= 0 && logic.mayDelete(state, version);
+    return shared.isEqualTo(state)
+        && knowsDeleted()
+        && ownOffset >= 0
+        && logic.mayDelete(state, version);
   }
 
   /** Call it before a tombstone, in the same group. */
   public void noteDeletion(ReplicatedStateLog log) {
     if (!hasNotedDeletion) {
       hasNotedDeletion = true;
-      appendDeleted(log, own);
+      appendDeleted(log, ownOffset);
     }
   }
 

@@ -7,7 +7,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Reports the fullest {@link CapacityLimited} state among those whose commands this leader has run.
+ * Reports how close the fullest state machine of a partition is to a fixed limit, such as the
+ * maximum number of waiters for a lock, so that operators can be warned before requests fail. It
+ * covers the {@link CapacityLimited} states for which this leader has run commands.
  */
 public final class FullestMachineTracker {
   /** Only the few machines above it need an entry. */
@@ -21,9 +23,10 @@ public final class FullestMachineTracker {
   }
 
   public void ran(String id, Object state) {
-    if (state instanceof CapacityLimited it) {
-      ratios.compute(id, (same, old) -> it.usedRatio() < LEAST_RATIO ? null : it.usedRatio());
-      account.report(it.limit(), ratios.values().stream().reduce(0.0, Math::max));
+    if (state instanceof CapacityLimited limited) {
+      ratios.compute(
+          id, (same, old) -> limited.usedRatio() < LEAST_RATIO ? null : limited.usedRatio());
+      account.report(limited.limit(), ratios.values().stream().reduce(0.0, Math::max));
     }
   }
 

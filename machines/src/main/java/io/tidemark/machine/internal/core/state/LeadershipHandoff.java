@@ -14,12 +14,15 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Decides whether this replica leaves the lead to one with other code, and whether a call waits for
- * that (M15).
+ * Moves a partition's leadership away from a replica whose release of the application cannot read a
+ * command or a state, as can happen during a rolling upgrade or rollback (M15).
  *
- * <p>Invariant: a leader declines only while another replica says that it has what this one lacks,
- * and still declines as a follower. So the lead neither returns to it, nor moves for something that
- * no replica can read.
+ * <p>The replica asks its peers whether they can. If one can, this replica reports itself unfit to
+ * lead, and the affected request waits for the new leader instead of failing.
+ *
+ * <p>Invariant: a leader declines to lead only while a peer claims the missing capability, and
+ * keeps declining as a follower. Leadership therefore neither bounces back, nor moves because of
+ * data that no replica can read.
  */
 public final class LeadershipHandoff {
   private static final long ROUND_NANOS = 1_000_000_000;
@@ -45,8 +48,10 @@ public final class LeadershipHandoff {
   private long roundAt;
   private long waitUntil = NEVER;
 
-  /** Whether it has asked about its faults, and found no abler replica. */
-  private boolean isExcused;
+  /**
+   * Whether this replica has asked its peers about what it cannot read, and none could do better.
+   */
+  private boolean foundNoBetterPeer;
 
   public LeadershipHandoff(
       MachineLogic<?> logic,
@@ -75,10 +80,10 @@ public final class LeadershipHandoff {
   }
 
   public boolean isFitToLead() {
-    return !polls.hasAblerPeer() && (leads() || isExcused || !hasDoubts());
+    return !polls.hasAblerPeer() && (leads() || foundNoBetterPeer || !mayLackCapability());
   }
 
-  private boolean hasDoubts() {
+  private boolean mayLackCapability() {
     return problems.unavailable() > 0 || isRolledBack();
   }
 
@@ -128,7 +133,8 @@ public final class LeadershipHandoff {
     }
     roundAt = host.now() + ROUND_NANOS;
     boolean hasEnded = polls.repeat(this::isMet);
-    isExcused = (isExcused || hasEnded) && hasDoubts() && !polls.hasAblerPeer();
+    foundNoBetterPeer =
+        (foundNoBetterPeer || hasEnded) && mayLackCapability() && !polls.hasAblerPeer();
     waitUntil = polls.hasAblerPeer() ? waitUntil : NEVER;
     if (isRolledBack()) {
       polls.about(new RequiredCapability.Version(host.version()));
@@ -145,7 +151,7 @@ public final class LeadershipHandoff {
     }
   }
 
-  /** Replays become rare unless they heal machines. */
+  /** Reloads state machines whose replay threw, with a backoff that grows unless some recover. */
   private void replayIfDue(List<String> faults) {
     if (problems.unavailable() < faultsAtReplay) {
       replays.reset();
@@ -176,17 +182,17 @@ public final class LeadershipHandoff {
   }
 
   private void asked(boolean byLeader, RequiredCapability need, Consumer<ByteBuffer> answer) {
-    if (need instanceof RequiredCapability.State it && store.find(it.id()) == null) {
-      if (!store.load(it.id(), () -> asked(byLeader, need, answer))) {
+    if (need instanceof RequiredCapability.State state && store.find(state.id()) == null) {
+      if (!store.load(state.id(), () -> asked(byLeader, need, answer))) {
         answer.accept(null);
       }
       return;
     }
     boolean has = has(need);
-    if (has && leads() && need instanceof RequiredCapability.State it && it.hasDiverged()) {
-      repair.accept(it.id());
+    if (has && leads() && need instanceof RequiredCapability.State state && state.hasDiverged()) {
+      repair.accept(state.id());
     } else if (!has && byLeader && !leads()) {
-      // Otherwise, the lead might come here first.
+      // Start a poll here too, or leadership might move to this equally incapable replica first.
       polls.about(need);
     }
     byte able = polls.hasAblerPeer() ? PeerCapabilityPoller.HAS : PeerCapabilityPoller.WOULD_LEAD;
@@ -194,17 +200,17 @@ public final class LeadershipHandoff {
   }
 
   private boolean has(RequiredCapability need) {
-    if (need instanceof RequiredCapability.Version it) {
+    if (need instanceof RequiredCapability.Version required) {
       // The older code may be back because this one cannot read something.
-      return logic.settings().version() >= it.version() && !polls.hasAblerPeer();
-    } else if (need instanceof RequiredCapability.State it) {
-      return it.equals(EmptyStateHistory.ANY_NEW)
+      return logic.settings().version() >= required.version() && !polls.hasAblerPeer();
+    } else if (need instanceof RequiredCapability.State state) {
+      return state.equals(EmptyStateHistory.ANY_NEW)
           ? store.empty.knowsDeleted()
-          : store.find(it.id()).state() != null;
-    } else if (need instanceof RequiredCapability.Call it) {
-      return MachineFailure.canRead(logic, it.message());
-    } else if (need instanceof RequiredCapability.Attempt it) {
-      return MachineFailure.succeeds(() -> logic.callClassOf(it.request()));
+          : store.find(state.id()).state() != null;
+    } else if (need instanceof RequiredCapability.Call call) {
+      return MachineFailure.canRead(logic, call.message());
+    } else if (need instanceof RequiredCapability.Attempt attempt) {
+      return MachineFailure.succeeds(() -> logic.callClassOf(attempt.request()));
     }
     throw new IllegalArgumentException("unexpected " + need);
   }

@@ -8,9 +8,16 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The machines of one replica that are in the heap, and which of them must leave it (M12). */
+/**
+ * The least-recently-used cache of the state machines that a partition replica holds in memory. It
+ * tracks their estimated heap size, and selects which to passivate when the count or memory limit
+ * is exceeded (M12).
+ */
 final class MachineCache<S> {
-  /** So long the last machine stays, however large it is. */
+  /**
+   * The last entry stays until it has been idle this long, so an oversized state is not reloaded
+   * for every command.
+   */
   private static final long IDLE_NANOS = 60_000_000_000L;
 
   private final ReplicatedStateContext host;
@@ -28,7 +35,7 @@ final class MachineCache<S> {
     this.memory = host.memory(MemoryCategory.MACHINES);
   }
 
-  /** Null if it is not here; so for {@link #remove}. */
+  /** Returns null if the state machine is not cached. */
   MachineInstance<S> get(String id) {
     usedAt = host.now();
     return machines.get(id);

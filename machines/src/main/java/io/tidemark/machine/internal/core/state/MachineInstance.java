@@ -14,8 +14,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Computes one machine's committed state from its records. After a missing record, a failed event,
- * or another result than the leader's, it has no state, until its next snapshot (M15).
+ * Computes the committed state of one in-memory state machine by applying its events and snapshots
+ * in log order.
+ *
+ * <p>If a record is missing, an event handler throws, or the state's hash differs from the
+ * leader's, the instance drops its state and remembers the reason (its fault), rather than serve
+ * wrong data. The next readable snapshot makes it available again (M15).
  */
 final class MachineInstance<S> {
   /** A snapshot, and the state that this replica had when it was taken (M16). */
@@ -43,7 +47,7 @@ final class MachineInstance<S> {
 
   private record Event(Payload payload, MachineRecords.Check check, long offset) {}
 
-  /** This object, its tip, its ID and its entry in the map. */
+  /** The heap overhead of a cached state machine, without the application's state. */
   private static final int OWN_BYTES = 240;
 
   /** The state is weighed again when its records have changed by this fraction of its weight. */
@@ -77,13 +81,14 @@ final class MachineInstance<S> {
     return weight;
   }
 
-  /** Returns by how much the weight has grown. */
+  /** Updates the estimated heap size, and returns its growth in bytes. */
   long weigh() {
     long before = weight;
     long stored = tip.storedBytes() + (pending == null ? 0 : pending.bytes());
     if (Math.abs(stored - weighedAt) >= weight / WEIGH_AGAIN) {
       weighedAt = stored;
-      // A sample can miss a large element. The events of a small state say nothing about it.
+      // The estimator samples collections and can miss a large element, so the stored size is a
+      // lower bound, less the events that even a small state accumulates between snapshots.
       long least = stored - logic.settings().snapshotBytes();
       weight =
           OWN_BYTES

@@ -22,8 +22,10 @@ import java.util.Queue;
 import java.util.function.Function;
 
 /**
- * Reads machines that have left the heap back from the log (M12). A load follows the links from the
- * machine's last record back to its last snapshot.
+ * Reads the records of passivated state machines from the local log when they are needed again
+ * (M12). Each record holds the offset of its predecessor, so a load walks from the newest record
+ * back to the last snapshot without scanning the partition. Loads are asynchronous, and are limited
+ * in number and memory.
  */
 final class MachineLoader {
   private static final int MAX_RUNNING = 32;
@@ -129,7 +131,7 @@ final class MachineLoader {
     return load != null;
   }
 
-  /** The machine's state is known in another way. */
+  /** Ends any load of this state machine, and queues its waiters for {@link #runReady}. */
   void end(String id) {
     Load load = loads.isEmpty() ? null : loads.remove(id);
     if (load != null) {

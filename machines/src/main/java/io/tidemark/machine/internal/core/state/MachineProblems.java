@@ -9,7 +9,11 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The faults of machines on one replica, for its log and its status. */
+/**
+ * Collects the problems of individual state machines on one replica, for the status report and for
+ * rate-limited warnings. A fault, such as an event that cannot be applied, makes a state machine
+ * unavailable on this replica. A note, such as a failed snapshot, leaves it available.
+ */
 public final class MachineProblems {
   private static final int SHOWN = 10;
   private static final int MAX_KEPT = 10_000;
@@ -75,7 +79,10 @@ public final class MachineProblems {
     }
   }
 
-  /** While a replica loads a cleaned log, a missing record is no fault yet. */
+  /**
+   * Logs new faults once the replica has caught up. Before that, a record may be missing merely
+   * because a later snapshot allowed its compaction.
+   */
   public void timePassed() {
     if (!host.isCaughtUp() || faults.isEmpty() && reported.isEmpty()) {
       return;

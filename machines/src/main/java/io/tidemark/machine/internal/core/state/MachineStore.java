@@ -27,9 +27,13 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The committed machines of one replica (M12).
+ * Holds the committed states of all state machines on one partition replica, and applies committed
+ * records to them. They may not all fit into memory, so the least recently used are passivated:
+ * only the offset of their last record is kept, from which they are reloaded on demand (M12). The
+ * store also detects handlers that mutate a state, and states that differ from the leader's.
  *
- * <p>Invariant: a machine with records is either in the heap, or in the index with its last record.
+ * <p>Invariant: every state machine that has records is either in the cache or in the index of
+ * passivated state machines.
  */
 public final class MachineStore<S> implements MachineLoader.Receiver {
   private static final long UNREADABLE_NANOS = 5_000_000_000L;
@@ -40,20 +44,26 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   /** A partition with fewer is not what fills the memory. */
   private static final int ASSURED_MACHINES = 1_000;
 
-  /** For work without a client. It exceeds that of messages, so that their backlog can run. */
+  /**
+   * Timers and messages may exceed the memory limit by half when they create state machines. That
+   * is more than pending messages may take, so their backlog can still drain.
+   */
   private static final int OVERDRAFT_FRACTION = 2;
 
   public final EmptyStateHistory<S> empty;
   private final MachineLogic<S> logic;
   private final ReplicatedStateContext host;
   private final MachineProblems problems;
-  private final MachineLoader loads;
+  private final MachineLoader loader;
   private final UncheckedMachines unchecked;
-  private final StateMutationDetector<S> dryRuns;
+  private final StateMutationDetector<S> mutationDetector;
 
-  private final MachineCache<S> heap;
+  private final MachineCache<S> cache;
 
-  /** The number of a head is about the size of the records that a load reads. */
+  /**
+   * The passivated state machines, each with its last offset and the approximate bytes that a load
+   * reads.
+   */
   private final StreamIndex index;
 
   private final MemoryAccount indexMemory;
@@ -78,12 +88,12 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     this.host = host;
     this.empty = new EmptyStateHistory<>(logic);
     this.problems = problems;
-    this.dryRuns = new StateMutationDetector<>(logic);
-    this.heap = new MachineCache<>(host, logic.settings().maxInMemory());
+    this.mutationDetector = new StateMutationDetector<>(logic);
+    this.cache = new MachineCache<>(host, logic.settings().maxInMemory());
     this.index = new StreamIndex(salt);
     this.indexMemory = host.memory(MemoryCategory.INDEXES);
-    this.loads = new MachineLoader(host, this::headOf, this);
-    this.unchecked = new UncheckedMachines(loads, id -> headOf(id).offset() >= 0);
+    this.loader = new MachineLoader(host, this::headOf, this);
+    this.unchecked = new UncheckedMachines(loader, id -> headOf(id).offset() >= 0);
   }
 
   private StreamHead headOf(String id) {
@@ -96,15 +106,15 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
 
   /** Returns null if the machine must be loaded first. */
   public MachineState<S> find(String id) {
-    MachineInstance<S> machine = inHeap(id);
+    MachineInstance<S> machine = findCached(id);
     if (machine != null) {
       return machine.tip();
     }
     return headOf(id).offset() < 0 ? empty.of(id) : null;
   }
 
-  private MachineInstance<S> inHeap(String id) {
-    MachineInstance<S> machine = heap.get(id);
+  private MachineInstance<S> findCached(String id) {
+    MachineInstance<S> machine = cache.get(id);
     if (machine != null && isSpoiled(machine.tip())) {
       evict(id);
       return null;
@@ -126,7 +136,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
       problems.note(tip.id(), refusal.getMessage());
       throw refusal;
     }
-    if (dryRuns.findsChange(tip, call, handlers)) {
+    if (mutationDetector.findsChange(tip, call, handlers)) {
       throw changedInPlace(tip);
     }
     T result;
@@ -156,7 +166,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   public void requireRoom(boolean isOfClient) {
     boolean fits =
         isOfClient
-            ? indexMemory.hasRoom(index.growthFor(heap.size() + 1))
+            ? indexMemory.hasRoom(index.growthFor(cache.size() + 1))
             : size() < ASSURED_MACHINES
                 || indexMemory.hasRoom(-indexMemory.limit() / OVERDRAFT_FRACTION);
     if (!fits) {
@@ -184,20 +194,20 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
    * @return false, and nothing is done, when too much waits already, or there is nothing to load
    */
   public boolean load(String id, Runnable then) {
-    if (loads.isFull() || headOf(id).offset() < 0) {
+    if (loader.isFull() || headOf(id).offset() < 0) {
       return false;
     }
-    loads.start(id, then);
+    loader.start(id, then);
     return true;
   }
 
   public void afterApply() {
-    loads.runReady();
+    loader.runReady();
   }
 
-  /** For a machine whose tip has no state. */
+  /** Returns the failure for a cached state machine whose state could not be computed. */
   public MachineFailure unavailable(String id) {
-    MachineInstance<S> machine = heap.get(id);
+    MachineInstance<S> machine = cache.get(id);
     return new MachineFailure(
         ErrorCode.MACHINE_UNAVAILABLE,
         "its leader cannot serve it: " + machine.fault(),
@@ -208,16 +218,16 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   /** Applies a record that this replica has written as the leader. */
   public void set(MachineState<S> tip) {
     String id = tip.id();
-    MachineInstance<S> machine = heap.get(id);
+    MachineInstance<S> machine = cache.get(id);
     if (tip.offset() < 0) {
       delete(id);
     } else if (machine == null) {
       add(new MachineInstance<>(logic, empty, tip));
-      loads.end(id);
+      loader.end(id);
     } else {
       machine.set(tip);
       problems.setFault(id, null);
-      heap.changed(machine);
+      cache.changed(machine);
       trim();
     }
     changed(id);
@@ -225,11 +235,11 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
 
   public void apply(Record record) {
     String id = MachineRecords.text(record.key());
-    MachineInstance<S> machine = inHeap(id);
+    MachineInstance<S> machine = findCached(id);
     if (record.value() == null) {
       delete(id);
     } else if (machine != null || headOf(id).offset() < 0) {
-      applyInHeap(
+      applyToCached(
           machine == null ? new MachineInstance<>(logic, empty, find(id)) : machine,
           record,
           machine == null);
@@ -242,15 +252,15 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
         problems.setFault(id, null);
       }
       unchecked.add(id);
-      if (!loads.applied(id, record) && host.isCaughtUp() && loads.hasRoom()) {
+      if (!loader.applied(id, record) && host.isCaughtUp() && loader.hasRoom()) {
         // The machine is active again, and this replica may soon lead.
-        loads.start(id, null);
+        loader.start(id, null);
       }
     }
     changed(id);
   }
 
-  private void applyInHeap(MachineInstance<S> machine, Record record, boolean isNew) {
+  private void applyToCached(MachineInstance<S> machine, Record record, boolean isNew) {
     boolean hadDiverged = machine.hasDiverged();
     MachineInstance.Snapshot<S> snapshot = machine.apply(record);
     if (!hadDiverged) {
@@ -259,7 +269,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     if (isNew) {
       add(machine);
     } else {
-      heap.changed(machine);
+      cache.changed(machine);
       trim();
     }
     problems.setFault(machine.tip().id(), machine.fault());
@@ -303,9 +313,9 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
           id,
           "its state differed from the leader's snapshot at offset %s, and is loaded again: %s"
               .formatted(offset, difference));
-      if (!leads && heap.get(id) == machine) {
+      if (!leads && cache.get(id) == machine) {
         evict(id);
-        loads.start(id, null);
+        loader.start(id, null);
       }
     }
   }
@@ -315,27 +325,27 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     if (index.size() > 0) {
       index.remove(MachineRecords.key(id));
     }
-    heap.put(id, machine);
+    cache.put(id, machine);
     problems.setFault(id, machine.fault());
     trim();
   }
 
-  /** Its next use then computes it again. */
+  /** Passivates a state machine whose replay threw, so that its next use tries again. */
   void evictIfThrown(String id) {
-    MachineInstance<S> machine = heap.get(id);
+    MachineInstance<S> machine = cache.get(id);
     if (machine != null && machine.hasThrown()) {
       evict(id);
     }
   }
 
   private void trim() {
-    for (String id = heap.excess(); id != null; id = heap.excess()) {
+    for (String id = cache.excess(); id != null; id = cache.excess()) {
       evict(id);
     }
   }
 
   private void evict(String id) {
-    addTo(index, heap.remove(id).tip());
+    addTo(index, cache.remove(id).tip());
     indexMemory.set(index.bytes());
     problems.evicted(id);
   }
@@ -346,11 +356,11 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
 
   private void delete(String id) {
     lastDeletion = host.applied() - 1;
-    if (heap.remove(id) == null) {
+    if (cache.remove(id) == null) {
       index.remove(MachineRecords.key(id));
     }
     problems.setFault(id, null);
-    loads.end(id);
+    loader.end(id);
   }
 
   @Override
@@ -404,14 +414,14 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     // Other partitions may need the memory now.
     trim();
     indexMemory.set(index.bytes());
-    loads.timePassed();
+    loader.timePassed();
     if (host.isCaughtUp()) {
       unchecked.loadMore();
     }
     for (String id : List.copyOf(unreadable.keySet())) {
       if (unreadable.get(id) <= host.now()) {
         unreadable.remove(id);
-        if (heap.get(id) != null && heap.get(id).fault() != null) {
+        if (cache.get(id) != null && cache.get(id).fault() != null) {
           evict(id);
         }
       }
@@ -419,15 +429,15 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   }
 
   public long size() {
-    return (long) heap.size() + index.size();
+    return (long) cache.size() + index.size();
   }
 
   public List<String> idsInMemory() {
-    return heap.ids();
+    return cache.ids();
   }
 
   public int inMemory() {
-    return heap.size();
+    return cache.size();
   }
 
   public long divergences() {
@@ -442,7 +452,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   /** Saves all state machines as passivated, so that a checkpoint contains none of their states. */
   public void writeCheckpoint(CheckpointWriter out) {
     StreamIndex all = out.addIndex(index);
-    List<MachineState<S>> cached = heap.states();
+    List<MachineState<S>> cached = cache.states();
     out.defer(() -> cached.forEach(it -> addTo(all, it)));
     out.fields.number(lastDeletion);
     empty.writeCheckpoint(out);

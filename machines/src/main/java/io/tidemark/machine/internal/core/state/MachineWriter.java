@@ -17,8 +17,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Appends a leader's events and snapshots, and keeps the uncommitted states (M2, M10). It lives for
- * one epoch.
+ * Appends state machines' events, snapshots and tombstones to the log during one leader epoch. It
+ * keeps the resulting uncommitted states, so the next command can run without waiting for
+ * replication (M2).
+ *
+ * <p>Snapshots let compaction remove older events (M10). A large state is serialized on another
+ * thread and written in chunks, so that it does not block commands.
  */
 public final class MachineWriter<S> {
   /**
@@ -27,7 +31,7 @@ public final class MachineWriter<S> {
    */
   public static final String SUPERSEDED = "superseded";
 
-  /** Each holds a whole state's bytes. */
+  /** Limits concurrent chunked snapshots, because each holds a whole serialized state in memory. */
   private static final int MAX_SAVES = 2;
 
   private static final int REPAIR_FACTOR = 16;
@@ -54,7 +58,7 @@ public final class MachineWriter<S> {
   private final MachineProblems problems;
 
   /** The machines with uncommitted records, and those that are being saved. */
-  private final Map<String, MachineState<S>> ahead = new HashMap<>();
+  private final Map<String, MachineState<S>> uncommitted = new HashMap<>();
 
   private final Map<String, Save> saves = new HashMap<>();
   private long snapshots;
@@ -72,7 +76,7 @@ public final class MachineWriter<S> {
 
   /** Returns null if the committed state is the newest. */
   public MachineState<S> find(String id) {
-    return ahead.get(id);
+    return uncommitted.get(id);
   }
 
   public MachineState<S> appendEvent(MachineState<S> before, Payload event, MachineState<S> after) {
@@ -92,14 +96,17 @@ public final class MachineWriter<S> {
     append(empty, null, List.of());
   }
 
-  /** Newer code may compute more from the same events, and its callers have seen that (M17). */
+  /**
+   * Returns false if a newer version wrote some of the events. A snapshot by this version could
+   * lose data that the newer one derives from them and has shown to clients (M17).
+   */
   public boolean mayReplaceEvents(MachineState<S> tip) {
     return tip.otherVersion() < logic.settings().version();
   }
 
   private MachineState<S> append(MachineState<S> after, ByteBuffer value, List<Header> headers) {
     log.append(MachineRecords.key(after.id()), value, headers, after);
-    MachineState<S> before = ahead.put(after.id(), after);
+    MachineState<S> before = uncommitted.put(after.id(), after);
     if (before != null) {
       log.replaceAttachment(before.offset(), SUPERSEDED);
     }
@@ -198,7 +205,7 @@ public final class MachineWriter<S> {
     }
     if (result.payload() == null) {
       saves.remove(id);
-      ahead.computeIfPresent(id, (it, tip) -> tip.offset() < host.applied() ? null : tip);
+      uncommitted.computeIfPresent(id, (it, tip) -> tip.offset() < host.applied() ? null : tip);
       problems.note(id, "it gets no snapshot, so its log grows: " + result.failure());
     } else {
       save.left = new Payload(result.payload().type(), result.payload().bytes().slice());
@@ -211,7 +218,7 @@ public final class MachineWriter<S> {
     int length = Math.min(chunkBytes(), left.remaining());
     Payload chunk = new Payload(save.left.type(), left.slice(left.position(), length));
     left.position(left.position() + length);
-    MachineState<S> tip = ahead.get(id);
+    MachineState<S> tip = uncommitted.get(id);
     save.lastChunk = log.nextOffset();
     if (left.hasRemaining()) {
       appendPart(tip, MachineRecords.CHUNK, chunk, 0);
@@ -225,12 +232,12 @@ public final class MachineWriter<S> {
     log.endGroup();
   }
 
-  /** The record of this tip is committed. */
+  /** Called when the record that produced this state is committed. */
   @SuppressWarnings("ReferenceEquality") // Comparing states would be slow, and is not needed.
   public void committed(MachineState<S> tip) {
     Save save = saves.isEmpty() ? null : saves.get(tip.id());
-    if (save == null && ahead.get(tip.id()) == tip) {
-      ahead.remove(tip.id());
+    if (save == null && uncommitted.get(tip.id()) == tip) {
+      uncommitted.remove(tip.id());
     } else if (save != null && tip.offset() == save.lastChunk) {
       appendChunk(tip.id(), save);
     }

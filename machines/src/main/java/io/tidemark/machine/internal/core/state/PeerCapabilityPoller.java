@@ -10,14 +10,21 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Asks the other replicas whether they have what this one lacks, and keeps their last answers. */
+/**
+ * Asks a partition's other replicas whether their release of the application can do something that
+ * this replica's cannot, such as reading a new command class during a rolling upgrade. It keeps
+ * their latest answers, from which {@code LeadershipHandoff} decides whether another replica should
+ * lead.
+ */
 final class PeerCapabilityPoller {
   private static final int MAX_POLLS = 32;
 
   /** A replica may be starting. One that stays silent delays calls only once. */
   private static final long PATIENCE_NANOS = 5_000_000_000L;
 
-  /** A replica's answers. With the second one, it has the thing, but declines to lead. */
+  /**
+   * The possible answers. {@code HAS} means that the peer has the capability but declines to lead.
+   */
   static final byte LACKS = 0;
 
   static final byte HAS = 1;

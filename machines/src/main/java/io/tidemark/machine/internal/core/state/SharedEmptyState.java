@@ -5,7 +5,11 @@ import io.tidemark.machine.internal.core.model.MachineState;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.reflect.StateFingerprint;
 
-/** The empty state, which all new machines share. A copy replaces it if a handler changes it. */
+/**
+ * Holds the single empty (initial) state object from which all new state machines of a type start.
+ * A faulty handler that mutated it would corrupt every later state machine, so its hash is checked
+ * on each use, and a changed object is replaced from a serialized copy.
+ */
 final class SharedEmptyState<S> {
   private final MachineLogic<S> logic;
   private final int fingerprint;

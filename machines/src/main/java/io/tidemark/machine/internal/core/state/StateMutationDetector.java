@@ -10,8 +10,12 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Finds handlers that change a state which is too large for its fingerprint (M14). The first calls
- * of each class, and then ever fewer, run on a copy before they get the real state.
+ * Detects handlers that modify a large state in place instead of returning a new one, which would
+ * make the leader differ from its followers (M14).
+ *
+ * <p>The usual check, a hash before and after the handler, covers only part of a large state. This
+ * class therefore runs the handler on a copy first, and compares the whole copy. That is expensive,
+ * so it checks the first few requests of each class, and then exponentially fewer.
  */
 final class StateMutationDetector<S> {
   private static final int FIRST_CALLS = 8;
@@ -19,7 +23,7 @@ final class StateMutationDetector<S> {
   /** The partition waits while a state is copied. */
   private static final int MAX_BYTES = 256 << 10;
 
-  /** Callers choose the names. */
+  /** Bounds the statistics, because their keys come from clients. */
   private static final int MAX_CLASSES = 1_000;
 
   private static final class RequestStatistics {

@@ -6,8 +6,9 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
 /**
- * A priority queue that holds only its earliest timers. When those are gone, it searches all timers
- * for the next ones. So most timers cost it no memory.
+ * Finds the next timer that is due without keeping all of a partition's timers sorted, which would
+ * take too much memory. It holds only a bounded number of the earliest timers, and refills itself
+ * by scanning the unsorted timer index when it runs empty.
  */
 final class EarliestTimersQueue {
   private final Consumer<Consumer<TimerIndexEntry>> all;

@@ -22,13 +22,15 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Runs the attempts of one type's external calls on a node, and enforces each class's timeout and
- * concurrency limit (E8, E11). All partitions of the type share an instance, and each bounds its
- * own waiting attempts. The state changes only under the port's lock, and the application's code
- * never runs under that lock.
+ * Invokes the application's functions for external calls (side effects such as HTTP requests), and
+ * enforces the timeout and concurrency limit of each request class (E8, E11).
  *
- * <p>Invariant: an attempt that has started has exactly one outcome. It counts against the limit
- * until its function has returned, and its stage has completed or been cancelled.
+ * <p>The limits apply per node, so all partitions of a state machine type share an instance, and
+ * each partition bounds the attempts that it queues. The shared state changes only under {@link
+ * Port#locked}, and application code never runs under that lock.
+ *
+ * <p>Invariant: a started attempt has exactly one outcome. It counts against the limit until its
+ * function has returned, and the returned stage has completed or been cancelled.
  */
 public final class ExternalCallAttempts {
   /** A replica that is removed never reports the commit of its outcomes, so they expire. */
@@ -171,12 +173,12 @@ public final class ExternalCallAttempts {
       Attempt next =
           port.locked(
               () -> {
-                Attempt it = isDraining ? null : pool.takeNext(policy);
-                if (it != null) {
-                  it.hasStarted = true;
-                  it.deadline = port.now() + it.policy.timeoutMs() * 1_000_000;
+                Attempt attempt = isDraining ? null : pool.takeNext(policy);
+                if (attempt != null) {
+                  attempt.hasStarted = true;
+                  attempt.deadline = port.now() + attempt.policy.timeoutMs() * 1_000_000;
                 }
-                return it;
+                return attempt;
               });
       if (next != null) {
         pool.executor.accept(next::run);

@@ -21,11 +21,16 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Starts the attempts of a leader's committed calls, and hands their outcomes to {@link
- * TimerScheduler} (E8 to E11). It lives for one epoch. Each class has one queue for first attempts
- * and one for retries, and only the calls that could run soon are in the heap.
+ * Decides when a partition's leader attempts its state machines' external calls (side effects such
+ * as HTTP requests). A call starts only after its record is committed. Its outcome goes to {@link
+ * TimerScheduler}, which runs the handler or schedules a retry (E8 to E11). An instance lives for
+ * one leader epoch.
  *
- * <p>Invariant: an outcome counts only while its call's record is the last appended one of its key.
+ * <p>Each request class has its own queues for first attempts and retries, so one failing service
+ * does not delay the others. Only calls that can start soon are read into memory.
+ *
+ * <p>Invariant: an outcome is ignored if its call has been cancelled or replaced, even by a record
+ * that is not yet committed.
  */
 final class ExternalCallScheduler {
   /** A class may hold this much even in a full memory, because calls must end to free it. */
@@ -67,11 +72,12 @@ final class ExternalCallScheduler {
   }
 
   /**
-   * The calls of one queue, from the read of each until its outcome is committed. So a leader that
-   * is cut off soon stops: its successor repeats all that it does.
+   * Limits the calls of one queue that have been read but whose outcomes are not committed. A
+   * leader isolated by a network partition thus soon stops making calls that its successor will
+   * repeat.
    */
   private static final class Window {
-    /** The first readable call tells the real one. */
+    /** Stays 1 until the first call has been read and its concurrency limit is known. */
     private int limit = 1;
 
     private int calls;

@@ -1,7 +1,8 @@
 package io.tidemark.machine.internal.core.timers;
 
 /**
- * A partition's committed calls that have no result yet.
+ * The backlog of a partition's external calls (side effects such as HTTP requests) that have no
+ * result yet, as reported in metrics and by the status command.
  *
  * @param oldestPendingMs the age of the oldest one, to about a second; 0 without one
  */

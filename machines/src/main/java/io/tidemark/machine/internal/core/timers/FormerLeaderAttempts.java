@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Keeps the attempts that this replica started as a leader, but whose outcomes it could not commit
- * before it lost the leadership.
+ * Keeps the attempts of external calls (side effects such as HTTP requests) that this replica
+ * started as a leader, but whose outcomes it could not commit before it lost the leadership.
  *
  * <p>The controller moves leaderships without notice, for example back to a node that has
  * restarted. The attempts then keep running here, and the next leader collects their outcomes with

@@ -15,8 +15,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Finds out whether a former leader has already started an attempt of a call that this leader has
- * inherited, and waits for that attempt's outcome (E17). An instance lives for one leader epoch.
+ * Keeps a new leader from needlessly repeating an external call, such as a payment request. It asks
+ * the other replicas whether a former leader has already started the call, and waits for that
+ * attempt's outcome (E17). An instance lives for one leader epoch.
  *
  * <p>The wait is bounded, because every attempt has a timeout, and a replica is no longer asked
  * once it is silent or out of sync. A leader that has crashed is out of sync, so its calls are

@@ -23,10 +23,12 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The committed timers and calls of a partition (M13, E8). They stay in the log, and an index has a
- * {@link TimerIndexEntry} for each.
+ * Indexes a partition's committed timers and external calls on every replica, so that a new leader
+ * can continue them after a failover (M13, E8). Their commands stay in the log, and memory holds
+ * only a small {@link TimerIndexEntry} for each.
  *
- * <p>Invariant: each timer is either in the queue of its kind or class, or the leader has taken it.
+ * <p>Invariant: each entry either waits in one queue, ordered by due time, or is marked as taken
+ * because the leader is processing it.
  */
 public final class MachineTimers {
   /** At most, while the index grows. It includes the queues. */
@@ -40,7 +42,7 @@ public final class MachineTimers {
   public final FormerLeaderAttempts formerAttempts = new FormerLeaderAttempts();
 
   private final StreamIndex index;
-  private final MonotonicClusterTime stopwatch;
+  private final MonotonicClusterTime clusterTime;
   private final MemoryAccount memory;
 
   /** They stay empty until a leader asks them. */
@@ -49,16 +51,16 @@ public final class MachineTimers {
 
   private final Map<Integer, EarliestTimersQueue> callQueues = new HashMap<>();
 
-  /** By offset. */
+  /** The record offsets of the timers that the leader is processing. */
   private final Set<Long> taken = new HashSet<>();
 
   private int parked;
   private int callsAndResults;
   private long heldBytes;
 
-  public MachineTimers(MonotonicClusterTime stopwatch, MemoryAccount memory, UUID salt) {
+  public MachineTimers(MonotonicClusterTime clusterTime, MemoryAccount memory, UUID salt) {
     this.index = StreamIndex.grouped(salt, MachineRecords::ownerOf);
-    this.stopwatch = stopwatch;
+    this.clusterTime = clusterTime;
     this.memory = memory;
     this.recent = new ShortTimerCache(memory);
     reset();
@@ -143,7 +145,7 @@ public final class MachineTimers {
               : TimerIndexEntry.of(timer, record.offset(), bytes);
       index.put(record.key(), new StreamHead(due.bits(), due.offset()));
       enqueue(due);
-      stopwatch.applied(timer.startedMs());
+      clusterTime.applied(timer.startedMs());
     }
     hold(0);
     return old;
@@ -204,7 +206,7 @@ public final class MachineTimers {
   }
 
   /**
-   * Gives a timer another turn.
+   * Reschedules a timer in memory, without writing to the log.
    *
    * @param key null if its record is unreadable; that costs a search
    */

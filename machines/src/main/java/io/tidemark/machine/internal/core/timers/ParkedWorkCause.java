@@ -1,7 +1,8 @@
 package io.tidemark.machine.internal.core.timers;
 
 /**
- * Counts the parked work that fails for one reason.
+ * Counts the parked (failed and not yet resolved) timers, messages or external calls that share one
+ * failure reason, so that an operator can retry or discard them as a group.
  *
  * @param id identifies the cause in an operator's requests, and is the same in all partitions
  * @param kind "call", "message", "timer" or "work item"

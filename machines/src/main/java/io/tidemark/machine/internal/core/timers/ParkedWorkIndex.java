@@ -9,9 +9,10 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Remembers why each parked item of a leader has last failed, so that an operator can count, retry
- * and discard the items by cause. An item is known only by its log offset, which keeps an entry
- * small however long the item's ID and exception message are.
+ * Groups a leader's parked items (timers, messages and external calls that have failed) by the
+ * cause of their last failure, so that an operator can count, retry and discard them by cause. An
+ * item is known only by its log offset, which keeps an entry small however long the item's ID and
+ * exception message are.
  *
  * <p>An external call's record is rewritten after each failed attempt. Items are therefore ordered
  * by the offset of their first record, or a call could move past an operator who pages through
@@ -183,8 +184,13 @@ public final class ParkedWorkIndex {
   }
 
   private static ParkedWorkCause describe(Cause cause) {
-    FailureSignature it = cause.signature;
+    FailureSignature signature = cause.signature;
     return new ParkedWorkCause(
-        cause.id, it.kind(), it.command(), it.pattern() == null, cause.count, cause.example);
+        cause.id,
+        signature.kind(),
+        signature.command(),
+        signature.pattern() == null,
+        cause.count,
+        cause.example);
   }
 }

@@ -13,8 +13,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Shows a leader's first parked work to the operator (M19). When there is room again, others join
- * at their next failure.
+ * Keeps the error messages and stack traces of a leader's parked work, that is, its failed timers,
+ * messages and external calls, for operators to inspect (M19). It also logs rate-limited warnings.
+ *
+ * <p>To bound memory, at most 1,000 items are listed. Other items are still retried, and are listed
+ * when they fail again after room has become free.
  */
 public final class ParkedWorkList {
 
@@ -94,9 +97,9 @@ public final class ParkedWorkList {
   }
 
   public Progress progressOf(TimerIndexEntry due, long dueMs) {
-    Entry it = byOffset.get(due.offset());
-    if (it != null) {
-      return new Progress(-1, dueMs, it.work().attempts(), it.work().reason(), it.trace());
+    Entry entry = byOffset.get(due.offset());
+    if (entry != null) {
+      return new Progress(-1, dueMs, entry.work().attempts(), entry.work().reason(), entry.trace());
     }
     String reason = due.failures() == 0 ? "" : "its next attempt will show the reason";
     return new Progress(-1, dueMs, due.failures(), reason, "");

@@ -12,7 +12,12 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The classes and the ages of a partition's committed calls. The timers' index has the calls. */
+/**
+ * Keeps the bookkeeping for a partition's unfinished external calls that does not fit into the
+ * compact timer index, where the calls themselves are tracked. It assigns each request class a
+ * small number that selects its queues, and tracks when calls began, so that metrics can report the
+ * age of the oldest.
+ */
 public final class PendingExternalCalls {
   private static final long COHORT_MS = 1_000;
   private static final int COHORT_BYTES = 90;
@@ -90,7 +95,7 @@ public final class PendingExternalCalls {
     return origin == null ? offset : origin.offset();
   }
 
-  /** Their numbers begin at 1. */
+  /** Returns how many request classes have a number. The numbers begin at 1. */
   int classes() {
     return classes.size();
   }

@@ -6,8 +6,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Some timers with short delays that this leader has appended, by offset. To read one back from the
- * log would cost its whole batch.
+ * Caches the records of timers that the leader has just appended and that are due within ten
+ * seconds. A timer's command is normally read back from the log when it fires, which costs reading
+ * its whole record batch.
  */
 final class ShortTimerCache {
   private static final long MAX_DELAY_MS = 10_000;
@@ -16,7 +17,10 @@ final class ShortTimerCache {
   /** Of a timer's objects, and its entry here. */
   private static final int OWN_BYTES = 350;
 
-  /** It keeps more only while so many times its size are free, because nothing can evict it. */
+  /**
+   * The cache grows only while this multiple of its size is free, because entries cannot be
+   * evicted.
+   */
   private static final int TIMES_FREE = 32;
 
   private final Map<Long, TimerRecord> byOffset = new HashMap<>();
@@ -58,9 +62,9 @@ final class ShortTimerCache {
     return bytes;
   }
 
-  private static long bytesOf(TimerRecord it) {
+  private static long bytesOf(TimerRecord record) {
     return OWN_BYTES
-        + 2L * (it.id().length() + it.timer().key().length())
-        + it.timer().command().usualBytes();
+        + 2L * (record.id().length() + record.timer().key().length())
+        + record.timer().command().usualBytes();
   }
 }

@@ -8,8 +8,9 @@ import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 
 /**
- * Tells operators what a timer record holds. External calls and parked messages are stored as
- * timers too, with generated keys that would mean nothing to an operator.
+ * Extracts the command and the sender from a timer's log record, for display to operators. External
+ * calls and failed messages between state machines are stored as timers too, with wrapped commands
+ * and generated keys that would mean nothing to an operator.
  *
  * @param senderType empty unless the work is a received message
  * @param senderId empty unless the work is a received message

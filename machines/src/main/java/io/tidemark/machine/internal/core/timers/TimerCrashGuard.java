@@ -3,7 +3,12 @@ package io.tidemark.machine.internal.core.timers;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 
-/** Protects a node from a timer whose command ends the JVM. A name is {@code TYPE/MACHINE/KEY}. */
+/**
+ * Lets an operator break a crash loop caused by a state machine's timer. Timers are durable, so a
+ * handler that crashes the JVM would run again on each new leader. The guard records which timers
+ * are executing, and blocks those listed in {@code tidemark.paused-timers}. Timers are named {@code
+ * TYPE/MACHINE/KEY}.
+ */
 public interface TimerCrashGuard {
   String SETTING = "tidemark.paused-timers";
   TimerCrashGuard NONE = new TimerCrashGuard() {};
@@ -12,7 +17,7 @@ public interface TimerCrashGuard {
     return type + "/" + id + "/" + key;
   }
 
-  /** Throws if the operator holds the timer. */
+  /** Throws if an operator has paused the timer. */
   default void requireAllowed(String name) {
     if (holds(name)) {
       throw new MachineFailure(

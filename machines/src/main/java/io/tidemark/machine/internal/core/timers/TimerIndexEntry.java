@@ -4,11 +4,12 @@ import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 
 /**
- * All that the heap has of a timer: when it is due, and where its record is. The earliest comes
- * first, and then the one that was started first.
+ * The in-memory entry for a durable timer or external call: when it is due, and the log offset of
+ * its full record. It is packed into two longs, because a partition can have millions of timers.
+ * Entries are ordered by due time, and then by offset.
  *
  * @param bits from the highest: the time in ms, the class of a call, the logarithm of the record's
- *     size, the failed attempts of this leader, and whether the time is the agreed one
+ *     size, the failed attempts of this leader, and whether the time is wall-clock time
  */
 public record TimerIndexEntry(long bits, long offset) implements Comparable<TimerIndexEntry> {
   static final int MAX_CALL_CLASS = 255;
@@ -21,29 +22,34 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
   private static final int TIME_SHIFT = 17;
   private static final long MAX_MS = Long.MAX_VALUE >> TIME_SHIFT;
 
-  /** What a timer waits for. Only {@link #TIME} is not on the stopwatch. */
+  /**
+   * What a timer waits for. {@link #TIME} uses wall-clock time, and the others monotonic cluster
+   * time.
+   */
   public enum Kind {
     DELAY,
     TIME,
     RETRY
   }
 
-  static TimerIndexEntry of(TimerRecord it, long offset, int bytes) {
-    if (it.progress() != null) {
+  static TimerIndexEntry of(TimerRecord record, long offset, int bytes) {
+    if (record.progress() != null) {
       // The result or failure of a call has no delay to wait for.
-      return new TimerIndexEntry(bitsOf(it.startedMs(), bytes), offset);
+      return new TimerIndexEntry(bitsOf(record.startedMs(), bytes), offset);
     }
-    boolean hasTime = it.timer().atMs() >= 0;
+    boolean hasTime = record.timer().atMs() >= 0;
     // The start was rounded down, and a delay must never end early.
     long atMs =
-        hasTime ? it.timer().atMs() : it.startedMs() + 1 + Math.min(it.timer().delayMs(), MAX_MS);
+        hasTime
+            ? record.timer().atMs()
+            : record.startedMs() + 1 + Math.min(record.timer().delayMs(), MAX_MS);
     return new TimerIndexEntry(bitsOf(atMs, bytes) | (hasTime ? 1 : 0), offset);
   }
 
   /** A call is due as soon as it is committed. */
-  static TimerIndexEntry ofCall(TimerRecord it, long offset, int bytes, int callClass) {
+  static TimerIndexEntry ofCall(TimerRecord record, long offset, int bytes, int callClass) {
     return new TimerIndexEntry(
-        bitsOf(it.startedMs(), bytes) | ((long) callClass << CLASS_SHIFT), offset);
+        bitsOf(record.startedMs(), bytes) | ((long) callClass << CLASS_SHIFT), offset);
   }
 
   /** Null for no entry. */
@@ -56,14 +62,17 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
     return (Math.min(atMs, MAX_MS) << TIME_SHIFT) | (size << SIZE_SHIFT);
   }
 
-  /** The same timer, at another time on the stopwatch. */
+  /** Returns this entry with another due time, in monotonic cluster time. */
   public TimerIndexEntry movedTo(long atMs, int failures) {
     long kept = (long) callClass() << CLASS_SHIFT;
     return new TimerIndexEntry(
         bitsOf(atMs, bytes()) | kept | (2L * Math.min(failures, MAX_FAILURES)), offset);
   }
 
-  /** Its next attempt. Calls that have failed together spread over the pause's second half. */
+  /**
+   * Returns the entry for the next attempt, with exponential backoff and, for external calls,
+   * jitter.
+   */
   TimerIndexEntry failedAt(long nowMs) {
     long pauseMs = Math.min(FIRST_RETRY_MS << failures(), MAX_RETRY_MS);
     long jitterMs =
@@ -106,7 +115,7 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
     return 1 << ((bits >> SIZE_SHIFT) & 31);
   }
 
-  /** It stops counting where the back-off stops growing. */
+  /** Returns the number of failed attempts, capped where the backoff stops growing. */
   int failures() {
     return (int) (bits >> 1) & MAX_FAILURES;
   }

@@ -11,7 +11,11 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.function.Consumer;
 
-/** Reads some due timers from the log at the same time, and keeps their order. */
+/**
+ * Fetches the records of due timers from the log, because the leader keeps only their offsets in
+ * memory. A bounded number of reads run concurrently, but the results are handed out in request
+ * order, so that timers fire in the order in which they were due.
+ */
 final class TimerRecordReader {
   private static final int MAX_TIMERS = 128;
   private static final int MAX_BYTES = 512 << 10;

@@ -28,10 +28,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Appends a leader's timers, fires them (M13), and parks those that fail (M19). It lives for one
- * epoch. A timer that fails writes nothing, so each new leader tries again.
+ * Starts, cancels and fires state machines' durable timers on a partition's leader (M13). An
+ * instance lives for one leader epoch.
  *
- * <p>Invariant: a timer fires only while its record is the last appended one of its key.
+ * <p>A timer whose command fails is parked: it is retried with backoff and shown to operators, who
+ * can discard it (M19). The failure is not written to the log, so a new leader retries at once.
+ *
+ * <p>Invariant: a timer never fires after it has been cancelled or replaced, even by a record that
+ * is not yet committed.
  */
 public final class TimerScheduler implements ExternalCallScheduler.Owner {
   /** So that a mass of parked timers does not keep the node busy. */
@@ -69,17 +73,17 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
   private record Change(long offset, boolean starts) {}
 
   public final ParkedWorkList parked;
-  private final TimerThrottle pace;
+  private final TimerThrottle throttle;
   private final ReplicatedStateContext host;
   private final ReplicatedStateLog log;
-  private final MonotonicClusterTime stopwatch;
+  private final MonotonicClusterTime clusterTime;
   private final MachineTimers timers;
   private final Runner runner;
   private final TimerRecordReader reads;
   private final ExternalCallScheduler calls;
   private final RecordLookup lookup;
 
-  /** The last one of each key. */
+  /** The latest uncommitted change of each timer. */
   private final Map<ByteBuffer, Change> uncommitted = new HashMap<>();
 
   private int nextKind;
@@ -90,16 +94,16 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
   public TimerScheduler(
       ReplicatedStateContext host,
       ReplicatedStateLog log,
-      MonotonicClusterTime stopwatch,
+      MonotonicClusterTime clusterTime,
       MachineTimers timers,
       Runner runner) {
     this.host = host;
     this.log = log;
-    this.stopwatch = stopwatch;
+    this.clusterTime = clusterTime;
     this.timers = timers;
     this.runner = runner;
     this.parked = new ParkedWorkList(host, timers);
-    this.pace = new TimerThrottle(host, log, this::fireDue);
+    this.throttle = new TimerThrottle(host, log, this::fireDue);
     this.reads = new TimerRecordReader(host, this::wasRead);
     this.calls = new ExternalCallScheduler(host, this, timers, runner, log.nextOffset());
     this.lookup = new RecordLookup(host);
@@ -136,8 +140,8 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     Map<ByteBuffer, Boolean> starts = new HashMap<>();
     changes.forEach(it -> starts.put(it.key(), it.timer().command() != null));
     int more = 0;
-    for (Map.Entry<ByteBuffer, Boolean> it : starts.entrySet()) {
-      more += Boolean.compare(it.getValue(), exists(it.getKey()));
+    for (Map.Entry<ByteBuffer, Boolean> entry : starts.entrySet()) {
+      more += Boolean.compare(entry.getValue(), exists(entry.getKey()));
     }
     if (more > 0) {
       timers.requireRoom(more + uncommitted.size());
@@ -196,7 +200,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
 
   @Override
   public long nowMs(TimerIndexEntry.Kind kind) {
-    return kind == TimerIndexEntry.Kind.TIME ? log.timestamp() : stopwatch.read();
+    return kind == TimerIndexEntry.Kind.TIME ? log.timestamp() : clusterTime.read();
   }
 
   @Override
@@ -206,11 +210,11 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     }
     boolean goesOn = !awaitsLoad;
     readDue();
-    while (goesOn && reads.first() != null && pace.allowsMore()) {
+    while (goesOn && reads.first() != null && throttle.allowsMore()) {
       goesOn = attempt(reads.first());
       readDue();
     }
-    calls.startDue(stopwatch.read());
+    calls.startDue(clusterTime.read());
   }
 
   /** The kinds take turns, so that a mass of one holds up no other. */
@@ -277,13 +281,16 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
         awaitsLoad = runner.afterLoad(timer, this::loaded);
         return false;
       }
-      pace.run(() -> fireOrPark(read));
+      throttle.run(() -> fireOrPark(read));
     }
     reads.removeFirst();
     return true;
   }
 
-  /** The timer fires without waiting for a turn, because its machine may soon leave the heap. */
+  /**
+   * Fires the timer at once, because its state machine could be passivated again before the next
+   * time slice.
+   */
   private void loaded() {
     awaitsLoad = false;
     if (!isClosed && runner.mayFire()) {
@@ -311,7 +318,8 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     } catch (MachineFailure e) {
       TimerRecord result = read.timer;
       append(
-          new TimerRecord(result.id(), result.timer(), stopwatch.read(), result.progress(), null));
+          new TimerRecord(
+              result.id(), result.timer(), clusterTime.read(), result.progress(), null));
     }
   }
 
@@ -333,7 +341,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     TimerIndexEntry due = read.due;
     ByteBuffer key = read.timer == null ? null : read.timer.key();
     calls.remove(due);
-    timers.move(key, due, due.failedAt(stopwatch.read()));
+    timers.move(key, due, due.failedAt(clusterTime.read()));
     parked.failed(due, read.timer, failure);
   }
 
@@ -388,7 +396,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     }
     TimerRecord failure =
         ExternalCallRecords.resultOf(
-            work, ResultCommand.replyOf(work.progress().discarded()), stopwatch.read());
+            work, ResultCommand.replyOf(work.progress().discarded()), clusterTime.read());
     boolean isAwaited =
         ExternalCallRecords.isCall(work)
             ? ExternalCallRecords.callOf(work).wantsResult()
@@ -397,7 +405,10 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     append(isAwaited ? failure : work.endedAs(ExternalCallEnding.DISCARDED));
   }
 
-  /** A job learns from a retry that its run was not discarded, also before its timer has failed. */
+  /**
+   * Scheduled jobs use a retry request to test whether their timer was discarded, so it must also
+   * find a due timer that has not yet failed on this leader.
+   */
   private boolean isDueTimer(TimerIndexEntry due) {
     return !due.isCall() && due.atMs() <= nowMs(due.kind());
   }
@@ -415,13 +426,13 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     }
   }
 
-  /** On the stopwatch. */
+  /** Returns when the next delay or external call backoff ends, in monotonic cluster time. */
   public long nextDelayEnd() {
     return Math.min(timers.nextMs(TimerIndexEntry.Kind.DELAY), calls.nextRetryMs());
   }
 
   public boolean isDueSoon() {
-    return !reads.isEmpty() || calls.isDueBy(stopwatch.read() + SOON_MS) || msToNext() <= SOON_MS;
+    return !reads.isEmpty() || calls.isDueBy(clusterTime.read() + SOON_MS) || msToNext() <= SOON_MS;
   }
 
   public long msToNext() {

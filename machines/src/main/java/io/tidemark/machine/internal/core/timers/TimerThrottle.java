@@ -7,11 +7,15 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 
 /**
- * Shares a leader's thread and log between due timers and calls. Timers fire in short turns, and
- * all inputs that wait come before the next turn.
+ * Keeps a burst of due timers from delaying client commands on a partition's leader. Timers fire in
+ * short time slices, between which waiting requests are served, and they pause while too many of
+ * the bytes that they wrote are uncommitted.
  */
 final class TimerThrottle {
-  /** Timers may have this much uncommitted, or as much as the calls have, up to the maximum. */
+  /**
+   * Timers may have this many uncommitted bytes, or as many as other commands have, up to the
+   * maximum.
+   */
   private static final long MIN_BYTES = 64 << 10;
 
   private static final long MAX_BYTES = 1 << 20;
@@ -34,8 +38,8 @@ final class TimerThrottle {
     while (!uncommitted.isEmpty() && uncommitted.peek().endOffset() <= host.applied()) {
       bytes -= uncommitted.remove().bytes();
     }
-    long ofCalls = log.uncommittedBytes() - bytes;
-    return !turn.isPaused() && bytes < Math.max(MIN_BYTES, Math.min(ofCalls, MAX_BYTES));
+    long otherBytes = log.uncommittedBytes() - bytes;
+    return !turn.isPaused() && bytes < Math.max(MIN_BYTES, Math.min(otherBytes, MAX_BYTES));
   }
 
   /** Runs one timer, in a group of its own. */
