@@ -52,7 +52,7 @@ class FormatLevelsTest {
       """
       A format has changed, so a rolling upgrade could fail:
         %s
-      What to do (CONTRIBUTING.md, "Change a format"):
+      What to do (docs/internals/changing-formats.md):
       - For a new part, add level %s to FeatureLevel (ALL and MAX) unless it is there. Put @SinceFeatureLevel(%2$s) on the record, field or constant.
         Use the part only when image.versions().allows(%2$s).
       - Put back a part that is gone or changed, and add a new one beside it. If only its name in Java has changed, edit its line in system-tests/%s.
