@@ -99,7 +99,7 @@ public final class ChaosCommand implements Callable<Integer> {
       names = "--upgrade-from",
       paramLabel = "CLASSPATH",
       description =
-          "No faults, but a rolling upgrade from that build, a roll-back and a second upgrade. Also fails when a request fails.")
+          "No faults, but a rolling upgrade from that build, a rollback and a second upgrade. Also fails when a request fails.")
   private String upgradeFrom;
 
   private ChaosRun chaos;

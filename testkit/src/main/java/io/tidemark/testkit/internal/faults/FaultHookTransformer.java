@@ -55,7 +55,7 @@ final class FaultHookTransformer implements ClassFileTransformer {
     missing.removeAll(transformer.applied);
     if (!missing.isEmpty()) {
       throw new IllegalStateException(
-          "cannot intercept %s in Java %s; use Java 17, or adapt the class Interception"
+          "cannot intercept %s in Java %s; use Java 17, or adapt the class InterceptedMethod"
               .formatted(missing, Runtime.version()));
     }
   }

@@ -3,7 +3,6 @@ package io.tidemark.internal.cli.admin;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
@@ -43,13 +42,12 @@ public final class HistoryCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    ObjectMapper mapper = new ObjectMapper();
     JsonNode page;
     long next = from;
     long deletedTo = 0;
     do {
       String call = "entity?id=%s&from=%s".formatted(URLEncoder.encode(id, UTF_8), next);
-      page = DashboardApiClient.fetch(api.uri(call), mapper, "events");
+      page = api.call("GET", call, "events");
       page.get("events").forEach(entry -> print("", entry));
       next = page.get("next").asLong();
       deletedTo = Math.max(deletedTo, page.get("deletedTo").asLong());

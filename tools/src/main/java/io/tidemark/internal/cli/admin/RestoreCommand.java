@@ -100,7 +100,7 @@ public final class RestoreCommand implements Callable<Integer> {
             as);
     if (acceptLoss) {
       require(
-          !finish && parameters.values().stream().allMatch(String::isEmpty),
+          !finish && !cancel && parameters.values().stream().allMatch(String::isEmpty),
           "--accept-loss takes only --at");
       acceptLoss();
       return 0;

@@ -115,7 +115,7 @@ final class StatusFormatter {
   private static String levelOf(ClusterStatusReport status) {
     String level = "Feature level " + status.featureLevel();
     if (status.commonLevel() > status.featureLevel()) {
-      return "%s. All nodes support level %s: run 'tidemark raise-feature-level' when you need no roll-back"
+      return "%s. All nodes support level %s: run 'tidemark raise-feature-level' when you need no rollback"
           .formatted(level, status.commonLevel());
     }
     return status.nodes().stream().anyMatch(it -> it.maxLevel() > status.featureLevel())

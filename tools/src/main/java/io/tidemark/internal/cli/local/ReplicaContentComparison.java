@@ -29,6 +29,7 @@ import java.util.function.Consumer;
  */
 public final class ReplicaContentComparison {
   private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final String INCOMPLETE = "incomplete";
 
   private ReplicaContentComparison() {}
 
@@ -47,15 +48,13 @@ public final class ReplicaContentComparison {
       contents.add(isCompacted ? valuesOf(reader, end) : contentOf(reader, end));
       reader.stop();
     }
-    return contents.size() == 1;
+    return contents.size() == 1 && !contents.contains(INCOMPLETE);
   }
 
   private static String contentOf(PartitionReader reader, long end) throws Exception {
     MessageDigest digest = sha256();
     long next = read(reader, end, batch -> digest.update(batch.buffer().duplicate()));
-    return next < end
-        ? "incomplete at offset " + next
-        : HexFormat.of().formatHex(digest.digest()) + " up to " + next;
+    return next < end ? INCOMPLETE : HexFormat.of().formatHex(digest.digest()) + " up to " + next;
   }
 
   private static Object valuesOf(PartitionReader reader, long end) throws Exception {
@@ -77,7 +76,7 @@ public final class ReplicaContentComparison {
                                     record.value() == null
                                         ? null
                                         : record.offset() + hashOf(record.value()))));
-    return next < end ? "incomplete at offset " + next : values;
+    return next < end ? INCOMPLETE : values;
   }
 
   private static String hashOf(ByteBuffer bytes) {
