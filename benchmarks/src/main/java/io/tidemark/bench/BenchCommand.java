@@ -27,7 +27,10 @@ import io.tidemark.internal.cli.Subcommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** {@code bin/tidemark bench}: measures a cluster of real nodes on this machine. */
+/**
+ * Implements {@code bin/tidemark bench}, whose subcommands run benchmarks and fault injection tests
+ * against a cluster of processes on the local host.
+ */
 @Command(
     name = "bench",
     description = {

@@ -9,13 +9,17 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import org.HdrHistogram.Histogram;
 
-/** The least that a durable write can take here: written in place, in space that is there. */
+/**
+ * Measures the latency of a plain write and fsync in a preallocated file. This is the lower bound
+ * for a durable write on the disk, against which {@link StorageBenchmark} compares Tidemark's local
+ * journal.
+ */
 final class FsyncBaseline {
   private static final int FILE_BYTES = 16 << 20;
 
   private FsyncBaseline() {}
 
-  /** Nanoseconds that a write of so many bytes and its force took. */
+  /** Repeats a write and fsync for the given time, and returns the latencies in nanoseconds. */
   static Histogram run(Path parent, int bytes, Duration time) throws IOException {
     Path file = Files.createTempFile(parent, "bare-", ".fsync");
     Histogram latencies = new Histogram(3);

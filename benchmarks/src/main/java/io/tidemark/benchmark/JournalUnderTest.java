@@ -5,7 +5,11 @@ import com.typesafe.config.ConfigFactory;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** A journal plugin to measure. */
+/**
+ * The Akka Persistence journal plugins that {@link StorageBenchmark} compares: one that stores
+ * nothing, Akka's in-memory journal, and Tidemark's local file journal without and with an fsync
+ * for each commit.
+ */
 enum JournalUnderTest {
   NOOP("benchmark.noop"),
   MEMORY("akka.persistence.journal.inmem"),

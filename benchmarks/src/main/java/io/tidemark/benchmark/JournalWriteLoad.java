@@ -23,14 +23,17 @@ import java.util.stream.Stream;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
-/** Some persistent actors that write as fast as they can. */
+/**
+ * Measures the write throughput, latency and CPU time of one Akka Persistence journal plugin. It
+ * starts a new actor system in which a given number of persistent actors write events as fast as
+ * they can.
+ */
 public final class JournalWriteLoad {
   /**
-   * What was measured.
+   * The results of one measurement.
    *
-   * @param cpuMicros what this process computed for an event, which others on the machine disturb
-   *     less than the rate
-   * @param latencies nanoseconds from the command to the acknowledged event
+   * @param cpuMicros the CPU time per event, which other processes disturb less than the throughput
+   * @param latencies nanoseconds from each command until its event was persisted
    */
   record Result(double eventsPerSecond, double cpuMicros, Histogram latencies) {}
 
@@ -115,7 +118,7 @@ public final class JournalWriteLoad {
     }
   }
 
-  /** A directory with all that is in it. */
+  /** Deletes a directory recursively. */
   public static void delete(Path directory) throws IOException {
     try (Stream<Path> all = Files.walk(directory)) {
       for (Path path : (Iterable<Path>) all.sorted(Comparator.reverseOrder())::iterator) {

@@ -9,7 +9,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import scala.concurrent.Future;
 
-/** Acknowledges everything and keeps nothing: what persisting costs without a journal. */
+/**
+ * A journal plugin that acknowledges every write and stores nothing. Benchmarks use it as a
+ * baseline that shows the overhead of Akka Persistence itself.
+ */
 public final class NoopJournal extends AsyncWriteJournal {
 
   @Override

@@ -11,7 +11,10 @@ import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.SignalHandler;
 import java.util.function.LongConsumer;
 
-/** Persists one event after the other until it is stopped. */
+/**
+ * Generates the load for journal benchmarks by persisting the same event repeatedly until it is
+ * stopped. It reports the latency of each write.
+ */
 final class PersistingActor extends EventSourcedBehavior<PersistingActor.Command, byte[], Long> {
   enum Command {
     WRITE,

@@ -16,7 +16,12 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** How long it takes to read logs back, each time in a new JVM with a small heap. */
+/**
+ * Measures recovery from Tidemark's local file journal, for {@link StorageBenchmark}: the full
+ * replay of a persistent actor's events, and the recovery of a partition's log from a snapshot.
+ * Each recovery runs in a new JVM with a 64 MiB heap, which also shows that the log need not fit in
+ * memory.
+ */
 final class ReplayBenchmark {
   static final int EVENT_BYTES = 64 * 1024;
   private static final String REPLAYED = "replayed";

@@ -21,8 +21,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The journal against Akka's own ones and against what the disk can do. Both sides of a ratio are
- * measured in turns, in one run; each figure is the median over the runs.
+ * Implements {@code benchmarks/run storage}, which measures the local file journal in which each
+ * Tidemark node stores its logs, without replication. The baselines are a journal that stores
+ * nothing, Akka's in-memory journal, and plain fsyncs. The candidates alternate, so that changes in
+ * the host's speed affect all of them, and the report shows medians over several runs.
  */
 @Command(
     name = "storage",

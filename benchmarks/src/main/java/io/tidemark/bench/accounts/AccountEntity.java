@@ -14,20 +14,25 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * An entity that counts, on the replicated journal. The command {@code account-7 12} is the twelfth
- * deposit; sent again it changes nothing. The answer names the balance, the node, the time, the
- * time of the actor's first message, and how many writes and recoveries have failed on that node.
+ * A persistent actor that counts deposits in Tidemark's replicated journal. Failover tests use it
+ * to detect lost events, and entities that run on two nodes at once.
+ *
+ * <p>Messages are strings. For example, {@code account-7 12} is the twelfth deposit into account 7,
+ * and has no effect if it is sent again. The reply repeats the command, and adds what {@link
+ * AccountLoad} needs for its checks: the balance, the node, the current time, the time of this
+ * actor's first deposit command, and the number of failed writes and recoveries on the node.
  */
 final class AccountEntity extends AbstractPersistentActor {
-  /** Answered from the journal, with the numbers of its events and of its different events. */
+  /** Asks how many events the journal has for this account, and how many of them are distinct. */
   static final String AUDIT = "audit";
 
   /** Purges the events, so that a check can show that it notices a loss. */
   static final String FORGET = "forget";
 
   /**
-   * Waits for the write in flight, which a {@code PoisonPill} does not. That write could arrive
-   * after the next owner's recovery, whose first write would then be refused.
+   * The stop message for shard handoff. Unlike a {@code PoisonPill}, it waits for the write in
+   * flight. That write could otherwise arrive after the entity has recovered on another node, where
+   * the first write would then be rejected.
    */
   static final String STOP = "stop";
 

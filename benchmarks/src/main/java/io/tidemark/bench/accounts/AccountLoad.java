@@ -18,8 +18,13 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Deposits into all accounts, one deposit after the other for each. One that is not answered is
- * sent again, to the next node.
+ * Sends deposits to sharded, persistent account entities while a test makes nodes fail. Each
+ * account has at most one deposit in flight, which is retried through the next node until it is
+ * acknowledged.
+ *
+ * <p>The replies show how long each account was unavailable, and whether it ran on two nodes at
+ * once. At the end, {@link #stop} compares the journal with the acknowledged deposits to find lost
+ * or duplicated events.
  */
 public final class AccountLoad {
   private static final long RETRY_NANOS = 100_000_000;
@@ -37,7 +42,7 @@ public final class AccountLoad {
    */
   public record Audit(long lost, long duplicates) {}
 
-  /** Hears of each acknowledged deposit. */
+  /** Is notified of each acknowledged deposit. */
   public interface Listener {
     /**
      * @param begunAt of its first attempt, in the time of {@link System#nanoTime}
@@ -176,7 +181,10 @@ public final class AccountLoad {
     }
   }
 
-  /** {@code account number balance owner time incarnation failures}, or the answer to an audit. */
+  /**
+   * Handles an audit reply, or a deposit reply: {@code account number balance owner time
+   * incarnation failures}.
+   */
   private synchronized void answered(String[] words, long now) {
     int index = Integer.parseInt(words[0].substring("account-".length()));
     Depositor account = accounts[index];
@@ -209,15 +217,15 @@ public final class AccountLoad {
       account.number = balance + 1;
       waiting -= account.sentAt == 0 ? 0 : 1;
       account.sentAt = 0;
-      // Not in step with the other accounts: they would all send at the same moment.
+      // Add jitter, or all accounts would send at the same moment.
       account.dueAt = now + (long) (pauseNanos * (0.5 + Math.random()));
     }
   }
 
   /**
-   * That node fails now.
+   * Records that the test is about to make this node fail, and starts tracking its accounts.
    *
-   * @return its actor systems that had accounts
+   * @return the incarnations of the node's actor system that currently host accounts
    */
   public synchronized Set<String> mark(String node) {
     longestStay = 0;
@@ -235,7 +243,10 @@ public final class AccountLoad {
     return failing;
   }
 
-  /** The accounts of the node that failed last send at once, so that their return shows. */
+  /**
+   * Sends the next deposits to the failed node's accounts at once, so that the pause between
+   * deposits does not count as failover time.
+   */
   public synchronized void hurry() {
     long now = System.nanoTime();
     Arrays.stream(accounts).filter(it -> it.moves).forEach(it -> it.dueAt = now);
@@ -250,8 +261,8 @@ public final class AccountLoad {
   }
 
   /**
-   * When each account of the node that failed last was answered for by another one, in the time of
-   * {@link System#nanoTime}; 0 for not yet.
+   * Returns, for each account of the most recently failed node, the {@link System#nanoTime} of the
+   * first reply from another node, or 0 if there has been none yet.
    */
   public synchronized long[] backAt() {
     return Arrays.stream(accounts)
@@ -289,7 +300,7 @@ public final class AccountLoad {
     return delayed;
   }
 
-  /** Answers that an actor gave after a later one had begun, whether or not its node failed. */
+  /** Counts replies that an actor sent after a newer actor for the same account had begun work. */
   public synchronized long concurrentAnswers() {
     return concurrent;
   }

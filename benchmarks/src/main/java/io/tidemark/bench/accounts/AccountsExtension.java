@@ -11,15 +11,15 @@ import akka.cluster.sharding.ClusterShardingSettings;
 import akka.cluster.sharding.ShardRegion;
 
 /**
- * Makes a node host accounts, as an application has sharded entities. Akka loads it where {@code
- * akka.extensions} names it, as in {@code accounts.conf}.
+ * Starts Cluster Sharding for {@link AccountEntity} on a benchmark node, so that failover tests
+ * have entities to work with. {@code accounts.conf} lists this class in {@code akka.extensions}.
  */
 public final class AccountsExtension extends AbstractExtensionId<AccountsExtension.Region>
     implements ExtensionIdProvider {
   static final String REGION_PATH = "/system/sharding/account";
   private static final int SHARDS = 30;
 
-  /** There is nothing to be asked of it. */
+  /** An empty extension instance, because only its creation has an effect. */
   public static final class Region implements Extension {
     private Region() {}
   }

@@ -1,9 +1,13 @@
 package io.tidemark.bench.accounts;
 
 /**
- * Detects two actors that work for one account at the same time. An incarnation is named by the
- * time of its first message. All times are from {@link System#nanoTime}, which the processes of one
- * machine share. The order in which the answers arrive does not matter.
+ * Detects that two actors served the same sharded entity at the same time, which failover must
+ * never allow. A test keeps one detector per entity, and passes it the timestamps from every reply.
+ *
+ * <p>Each incarnation of the actor is identified by the time of its first message. An overlap
+ * exists if an older incarnation replied after that time. All times come from {@link
+ * System#nanoTime}, which the processes of one host share, so the order in which replies arrive
+ * does not matter.
  */
 final class DuplicateEntityDetector {
   private boolean any;

@@ -5,7 +5,10 @@ import akka.actor.Address;
 import akka.actor.AddressFromURIString;
 import akka.actor.ExtendedActorSystem;
 
-/** Finds the nodes that host the accounts. */
+/**
+ * Converts a node's {@code host:port} to an Akka address, so that a benchmark can send messages to
+ * actors on that node.
+ */
 public final class NodeAddressLookup {
   private NodeAddressLookup() {}
 

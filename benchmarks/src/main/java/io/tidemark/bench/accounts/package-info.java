@@ -1,5 +1,6 @@
 /**
- * A small application with sharded, persistent entities, and the load for it. {@code bench
- * entities} runs it, and checks the result. Start with {@code AccountsExtension}.
+ * A small application of sharded, persistent bank accounts, with which {@code bench entities} and
+ * {@code bench chaos} test entity failover. {@code AccountsExtension} hosts the accounts on each
+ * node. {@code AccountLoad} runs in the client, sends deposits and checks the replies.
  */
 package io.tidemark.bench.accounts;

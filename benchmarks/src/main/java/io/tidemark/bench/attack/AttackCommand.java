@@ -40,7 +40,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** How a cluster under load bears a hostile client. */
+/**
+ * Implements {@code bench attack}, which checks that a secured cluster keeps serving a legitimate
+ * producer while an {@link Attacker} floods its ports and sends malformed requests. It reports the
+ * producer's latency with and without the attack. It fails if records are lost, the attacker
+ * bypasses authentication or ACLs, a node logs an error, or the controller changes.
+ */
 @Command(
     name = "attack",
     description = {
@@ -121,7 +126,7 @@ public final class AttackCommand implements Callable<Integer> {
     try (Attacker attacker = new Attacker(target, seed)) {
       bench.progress().report("flooding node " + before.controllerId() + " with seed " + seed);
       attacker.flood(before.controllerId(), hoarders);
-      // A new client gets in, although the attacker has closed no connection.
+      // A new client must be able to connect while the attacker holds its connections open.
       await(
           TidemarkClient.connect(
                   bench.processes().system(),
@@ -182,7 +187,7 @@ public final class AttackCommand implements Callable<Integer> {
     return id;
   }
 
-  /** Makes all moves of these seconds, even if that takes longer. */
+  /** Performs all hostile actions scheduled for this many seconds, even if that takes longer. */
   private void attack(BenchCluster bench, Attacker attacker, int seconds) {
     long start = System.nanoTime();
     for (long i = 0; i < (long) seconds * moves; i++) {

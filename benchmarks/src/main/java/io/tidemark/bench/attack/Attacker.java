@@ -20,8 +20,13 @@ import java.util.Random;
 import javax.net.ssl.SSLContext;
 
 /**
- * A hostile client of a local cluster. It acts as a stranger on all of Tidemark's ports, and as a
- * user whose rules cover only a sandbox. For one thread at a time.
+ * A hostile client with which {@code bench attack} tests the authentication, ACLs and resource
+ * limits of a local cluster. This class is not thread-safe.
+ *
+ * <p>Without logging in, it sends garbage and slow handshakes to all of Tidemark's ports, and
+ * replays recorded handshakes. As a user who may access only one topic and consumer group, it sends
+ * extreme requests, impersonates nodes and tries to read another topic. Each such action is called
+ * a move.
  */
 public final class Attacker implements AutoCloseable {
   private static final int MAX_FRAME = 2 << 20;
@@ -45,7 +50,7 @@ public final class Attacker implements AutoCloseable {
   /** Null without TLS. */
   private final SSLContext tls;
 
-  /** Each as often as its share in per cent. */
+  /** Contains each move once per percent of its probability. */
   private final List<Move> moves = new ArrayList<>();
 
   private final Deque<HostileSocket> held = new ArrayDeque<>();
@@ -125,7 +130,7 @@ public final class Attacker implements AutoCloseable {
     return held.getLast();
   }
 
-  /** Always with the user's credentials, whatever name it claims. */
+  /** Performs the handshake with the guest user's credentials, while claiming the given name. */
   private HostileSocket greet(int node, PortKind port, String name) throws IOException {
     HostileSocket socket = connect(target.nodes().portOf(node, port));
     if (tls == null) {
@@ -159,7 +164,7 @@ public final class Attacker implements AutoCloseable {
     return ByteBuffer.wrap(frame).putInt(length).array();
   }
 
-  /** With a random frame, whose length may swallow all that follows. */
+  /** Abandons a session after a random frame, whose length field may swallow all later requests. */
   private void endSession(int node) throws IOException {
     session(node).send(randomFrame());
     sessions.remove(node);
@@ -170,7 +175,7 @@ public final class Attacker implements AutoCloseable {
     return frame;
   }
 
-  /** Sends one more byte of a real greeting on one of many connections. */
+  /** Sends one more byte of a valid handshake on one of many connections, as in Slowloris. */
   private void greetSlowly(int node) throws IOException {
     Slow next =
         slow.size() < SOURCES

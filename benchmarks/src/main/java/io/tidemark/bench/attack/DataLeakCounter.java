@@ -9,7 +9,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Reads what the nodes send to the attacker, and counts it. Thread-safe. */
+/**
+ * Inspects the responses that the hostile client of {@code bench attack} receives, to detect
+ * security breaches. It counts forged handshakes that a node accepted, and record batches from the
+ * topic that the attacker must not read. Those batches are recognized by their producer ID, which
+ * the attacker's own batches lack. This class is thread-safe.
+ */
 public final class DataLeakCounter {
   private final LongAdder answers = new LongAdder();
   private final LongAdder ownBatches = new LongAdder();
@@ -70,7 +75,7 @@ public final class DataLeakCounter {
     return foreignBatches.sum();
   }
 
-  /** Forged and replayed greetings that a node has accepted. */
+  /** Returns the number of forged or replayed handshakes that a node has accepted. */
   public long admissions() {
     return admissions.sum();
   }

@@ -22,7 +22,12 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Makes requests of every type, with each field either plausible or at an extreme. */
+/**
+ * Generates random requests with which {@code bench attack} fuzzes a node's client port. Requests
+ * are built by reflection, so new request types are covered automatically. Each field is either
+ * plausible, so that some requests pass validation, or an extreme value such as {@code
+ * Long.MAX_VALUE} or null.
+ */
 final class ExtremeRequestGenerator {
   private static final List<Long> NUMBERS =
       List.of(

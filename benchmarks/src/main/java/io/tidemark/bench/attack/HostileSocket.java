@@ -19,8 +19,9 @@ import javax.crypto.spec.SecretKeySpec;
 import javax.net.ssl.SSLContext;
 
 /**
- * A connection to a port of the loopback address. It has its own code for frames, which checks
- * nothing.
+ * A raw connection from the hostile client of {@code bench attack} to a local node. It reimplements
+ * Tidemark's framing and handshake without any validation, so that it can send what the real client
+ * never would. It also records the first bytes that it sends, for replay attacks.
  */
 final class HostileSocket implements AutoCloseable {
   static final int REF = 2;
@@ -80,13 +81,13 @@ final class HostileSocket implements AutoCloseable {
     return frame(HELLO, body.put((byte) 2).flip());
   }
 
-  /** Greets with a certificate. */
+  /** Starts TLS with a client certificate, and sends the first handshake frame. */
   void greet(byte[] hello, SSLContext tls) throws IOException {
     socket = tls.getSocketFactory().createSocket(plain, "127.0.0.1", plain.getPort(), true);
     send(hello);
   }
 
-  /** Greets, and answers the challenge with a secret. */
+  /** Sends the first handshake frame, and answers the node's challenge with the secret. */
   void greet(byte[] hello, String secret) throws IOException {
     send(hello);
     try {
@@ -105,7 +106,7 @@ final class HostileSocket implements AutoCloseable {
     socket.getOutputStream().write(bytes);
   }
 
-  /** The next frame, from its kind on. */
+  /** Returns the next frame without its length prefix. The first byte is the frame's type. */
   ByteBuffer receive() throws IOException {
     DataInputStream in = new DataInputStream(socket.getInputStream());
     int length = in.readInt();

@@ -10,15 +10,16 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The local cluster under attack, and what the attacker knows of it.
+ * Tells the hostile client of {@code bench attack} the ports, credentials and topics of the local
+ * cluster that it attacks.
  *
- * @param protocol in the addresses of the nodes' actor systems
- * @param forbidden the topic that the attacker has no rule for
- * @param sandbox the topic {@link #SANDBOX}
+ * @param protocol the protocol in the nodes' Akka addresses
+ * @param forbidden the ID of the topic to which no ACL gives the attacker access
+ * @param sandbox the ID of the topic that the attacker may read and write
  */
 public record TargetCluster(
     NodeProcesses nodes, String protocol, ClusterSecurity security, UUID forbidden, UUID sandbox) {
-  /** A topic and a group in which the attacker may read and write, so that its requests get far. */
+  /** The topic and group that the attacker may use, so that some requests pass authorization. */
   public static final String SANDBOX = "sandbox";
 
   /**
@@ -27,7 +28,7 @@ public record TargetCluster(
    */
   public static final int FILLED_PARTITION = 4;
 
-  /** The name of the other topic. */
+  /** The topic of the legitimate producer, which the attacker must not be able to read. */
   public static final String FORBIDDEN = "forbidden";
 
   List<Integer> portsOf(int node) {

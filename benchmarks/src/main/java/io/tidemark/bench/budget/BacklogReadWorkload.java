@@ -10,7 +10,11 @@ import io.tidemark.client.TopicPartition;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.serialization.Deserializer;
 
-/** Reads a partition from its files, several times, each time with a new consumer. */
+/**
+ * The workload {@code backlog} of the performance regression check {@code bench budget}, which
+ * counts the cost of consuming a record from the log files. It fills one partition and reads it
+ * several times, each time with a new consumer.
+ */
 final class BacklogReadWorkload implements BudgetWorkload {
   private static final int PASSES = 4;
 

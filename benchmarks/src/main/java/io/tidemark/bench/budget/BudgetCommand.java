@@ -23,7 +23,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Compares the cost of fixed works with their budgets, in counts rather than times. */
+/**
+ * Implements {@code bench budget}, with which CI detects performance regressions. Timings vary too
+ * much between hosts for that purpose. This command therefore runs fixed workloads on three nodes,
+ * counts costs such as actor messages, flushes and allocated bytes per operation, and fails if a
+ * count violates its limit in {@code budget.txt}.
+ */
 @Command(
     name = "budget",
     description = {
@@ -40,7 +45,7 @@ public final class BudgetCommand implements Callable<Integer> {
   private static final int IDLE_PARTITIONS = 30;
   private static final int BACKGROUND_SECONDS = 2;
 
-  /** The cleaner rests 10 s between passes. Those over the last commands are no idle cost. */
+  /** Lets the compaction of earlier workloads finish first. Compaction passes are 10 s apart. */
   private static final int SETTLE_SECONDS = 20;
 
   @Mixin private ClusterOptions cluster;
@@ -87,8 +92,8 @@ public final class BudgetCommand implements Callable<Integer> {
     }
 
     /**
-     * The optimizing compiler removes allocations, at a time of its own choice. The number of cores
-     * sets the size of thread pools.
+     * Makes the counts reproducible. The optimizing JIT compiler would remove allocations at
+     * unpredictable times, and the number of cores determines the size of thread pools.
      */
     @Override
     public List<String> of(NodeProcesses nodes, int id) {

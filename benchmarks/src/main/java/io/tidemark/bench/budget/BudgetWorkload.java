@@ -4,8 +4,12 @@ import io.tidemark.internal.cli.local.ProcessCluster;
 import java.util.List;
 
 /**
- * A fixed amount of work whose cost is counted. It usually has one request in flight at a time.
- * Otherwise the speed of the machine would decide how many operations share a message or a flush.
+ * A fixed workload for the performance regression check {@code bench budget}, which counts the
+ * messages, flushes and allocations per operation and compares them with limits.
+ *
+ * <p>A workload usually has one request in flight at a time. Otherwise the host's speed would
+ * determine how many operations share a message or a flush, and the counts would not be
+ * reproducible.
  */
 public interface BudgetWorkload {
   /** Its name in {@code budget.txt}. */

@@ -2,7 +2,10 @@ package io.tidemark.bench.budget;
 
 import java.util.List;
 
-/** The works that have a budget, beside the idle minute. */
+/**
+ * Lists the workloads that the performance regression check {@code bench budget} runs. {@link
+ * BudgetCommand} itself adds the measurements of an idle cluster and of growing data.
+ */
 public final class BudgetWorkloads {
   private BudgetWorkloads() {}
 

@@ -11,15 +11,17 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 
 /**
- * Sends commands to 1,000 counters of {@link SequentialCommandWorkload} in turns, with 256 in
- * flight.
+ * The workload {@code commands} of the performance regression check {@code bench budget}, which
+ * checks that concurrent state machine commands are batched efficiently. It increments 1,000
+ * replicated counters round-robin with 256 commands in flight, and counts flushes, log bytes and
+ * allocations.
  */
 final class ConcurrentCommandWorkload implements BudgetWorkload {
   private static final int IN_FLIGHT = 256;
   private static final int COUNTERS = 1_000;
   private static final int WARM_UP_COMMANDS = 70_000;
 
-  /** They write more than the cleaner rests for. */
+  /** Enough commands to trigger log compaction, so that its cost is included. */
   private static final int COMMANDS = 1_500_000;
 
   private List<MachineRef<Long>> counters;
@@ -35,7 +37,7 @@ final class ConcurrentCommandWorkload implements BudgetWorkload {
         CostMetric.OPERATIONS_PER_FLUSH, CostMetric.LOG_BYTES, CostMetric.ALL_ALLOCATED_BYTES);
   }
 
-  /** A median would leave out the cleaner's passes. */
+  /** Uses one long round, because a median of short rounds would hide compaction passes. */
   @Override
   public int rounds() {
     return 1;

@@ -9,7 +9,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** The limits of {@code budget.txt}. */
+/**
+ * Parses {@code budget.txt} and checks measured costs against it. For each workload of the
+ * performance regression check {@code bench budget}, that file limits counts such as the flushes or
+ * allocated bytes per operation.
+ */
 public final class CostBudget {
   private static final String FILE = "benchmarks/src/main/resources/budget.txt";
 

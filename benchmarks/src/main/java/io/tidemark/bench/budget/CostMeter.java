@@ -8,7 +8,12 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
-/** Counts what an action costs a cluster whose nodes have the agent. It needs Linux. */
+/**
+ * Counts the actor messages, flushes, system calls and bytes that an action costs a local cluster,
+ * for the performance regression check {@code bench budget}. It reads all counters before and after
+ * the action. They come from the JVMs, from Linux's {@code /proc}, and from the fault injection
+ * Java agent, with which the nodes must be started.
+ */
 final class CostMeter {
   /** The counts of an action that took this long. */
   record Reading(Map<CostMetric, Long> counts, double seconds, long operations) {
@@ -16,7 +21,10 @@ final class CostMeter {
       return counts.get(count) / seconds;
     }
 
-    /** Without the heartbeats and timers of that time, of which a slower machine has more. */
+    /**
+     * Returns the cost per operation after subtracting background activity, such as heartbeats. A
+     * slower host takes longer, and would otherwise report a higher cost.
+     */
     double perOperation(CostMetric count, Reading background) {
       if (count == CostMetric.OPERATIONS_PER_FLUSH) {
         return BenchCluster.IDS.size() / perOperation(CostMetric.FLUSHES, background);

@@ -3,11 +3,14 @@ package io.tidemark.bench.budget;
 import java.util.EnumSet;
 import java.util.List;
 
-/** The counts of a work. The first six are sums over the three nodes. */
+/**
+ * The kinds of cost that the performance regression check {@code bench budget} counts and limits.
+ * Each is a sum over the three nodes, unless its name or comment says otherwise.
+ */
 public enum CostMetric {
   /** Handled by actors, without those of Akka's transport and membership. */
   MESSAGES("messages"),
-  /** Those that read or write. Waiting shows as wake-ups. */
+  /** System calls that read or write. Calls that only wait are counted as wake-ups. */
   SYSTEM_CALLS("systemCalls"),
   FLUSHES("flushes"),
   WAKE_UPS("wakeUps"),
@@ -18,11 +21,11 @@ public enum CostMetric {
   CLIENT_ALLOCATED_BYTES("clientAllocatedBytes"),
   /** By the nodes and the client together. */
   ALL_ALLOCATED_BYTES("allAllocatedBytes"),
-  /** That one replica writes to its logs, with the cleaner's copies. */
+  /** Bytes that one replica writes to its logs, including those that compaction copies. */
   LOG_BYTES("logBytes"),
   /** From files and sockets. */
   READ_BYTES("readBytes"),
-  /** Of one replica. Its limit is a minimum. */
+  /** Operations that share one flush on a replica. Unlike the other limits, this is a minimum. */
   OPERATIONS_PER_FLUSH("operationsPerFlush");
 
   /** For the idle minute, and for a work with one request in flight. */

@@ -16,8 +16,10 @@ import io.tidemark.internal.protocol.TopicName;
 import java.time.Duration;
 
 /**
- * A persistent actor stores events of 100 bytes in the replicated journal, one after the other. It
- * runs on each node in turn, so that it does not matter which of them leads its partition.
+ * The workload {@code event} of the performance regression check {@code bench budget}, which counts
+ * the cost of persisting an event in the replicated journal. A persistent actor stores 100-byte
+ * events one at a time. It runs on each node in turn, so that the result does not depend on which
+ * node leads its journal partition.
  */
 public final class EntityEventWorkload implements BudgetWorkload {
   private static final String STARTER = "budget-entity";

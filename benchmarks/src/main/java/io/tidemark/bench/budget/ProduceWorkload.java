@@ -13,7 +13,11 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
-/** Writes records of 1 KiB to one partition, in batches of a fixed size, one after the other. */
+/**
+ * The workloads {@code lone} and {@code batches} of the performance regression check {@code bench
+ * budget}, which count the cost of producing a 1 KiB record. Records go to one partition in batches
+ * of a fixed size, and each batch is acknowledged before the next is sent.
+ */
 final class ProduceWorkload implements BudgetWorkload {
   static final int RECORD_BYTES = 1_024;
 

@@ -13,7 +13,11 @@ import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 
-/** Sends commands to one state machine, one after the other. Each persists a small event. */
+/**
+ * The workload {@code command} of the performance regression check {@code bench budget}, which
+ * counts the cost of a state machine command without batching. It increments one replicated
+ * counter, and waits for each reply before it sends the next command.
+ */
 public final class SequentialCommandWorkload implements BudgetWorkload {
   private static final int COMMANDS = 400;
 

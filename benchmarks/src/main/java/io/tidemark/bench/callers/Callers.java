@@ -11,8 +11,12 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
 /**
- * The callers of one node. Each waits for its reply. A counter's caller then calls again at once. A
- * customer first pauses for a random time, so that orders do not arrive in waves.
+ * Generates state machine commands inside one benchmark node, as an application that embeds
+ * Tidemark or SOFAJRaft would. It simulates a fixed number of callers, each of which waits for its
+ * reply before it sends again.
+ *
+ * <p>The callers either increment counters without pausing, or place shop orders. Before each
+ * order, a caller pauses for a random time, so that orders do not arrive in synchronized waves.
  */
 public final class Callers {
   /** Counters are called in turns. Customer n is called 1/n as often as the first (Zipf's law). */
@@ -22,10 +26,10 @@ public final class Callers {
 
   private static final long MEAN_PAUSE_NANOS = 1_000_000;
 
-  /** To wake up for each order would measure the operating system's timers. */
+  /** Due orders are sent at this interval. A wake-up per order would mostly measure OS timers. */
   private static final long TICK_NANOS = 250_000;
 
-  /** One order in so many starts a timer, and one has an idempotency key. */
+  /** On average, one in this many orders starts a timer, and one has an idempotency key. */
   private static final int SOME = 10;
 
   /** A replicated service. Each call's {@code done} gets null, or the failure. */
@@ -108,7 +112,7 @@ public final class Callers {
     };
   }
 
-  /** In nanoseconds, of the calls that were answered since it was asked last. */
+  /** Returns the latencies recorded since the previous call, in nanoseconds. */
   Histogram takeLatencies() {
     return latencies.getIntervalHistogram();
   }

@@ -4,9 +4,10 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The state that orders change.
+ * The replicated state of one shop customer in the {@code orders} benchmark: the number of orders,
+ * their total price, and the reserved items.
  *
- * @param reserved the lines of the last order, until a timer releases them
+ * @param reserved the items of the last order, until a timer releases them
  */
 public record Customer(long orders, long cents, List<Order.Line> reserved) {
   public static final Customer NEW = new Customer(0, 0, List.of());

@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** An event of about 300 bytes as JSON. */
+/**
+ * A randomly generated shop order, which the {@code orders} benchmark persists as an event of
+ * realistic size: about 300 bytes of JSON.
+ */
 public record Order(long number, String street, String city, List<Line> lines) {
   public record Line(String article, int pieces, long cents) {}
 

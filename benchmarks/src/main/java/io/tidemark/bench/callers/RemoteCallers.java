@@ -11,7 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.HdrHistogram.Histogram;
 
-/** Lets the measuring process run {@link Callers} in the nodes' processes, which connect to it. */
+/**
+ * Lets the benchmark process start and stop the load generators ({@link Callers}) that run inside
+ * the three nodes, and collect their latencies. Each node calls {@link #serve} to connect back over
+ * a plain socket, so the same code works for Tidemark and SOFAJRaft.
+ */
 public final class RemoteCallers {
   private static final int NODES = 3;
   private static final int CONNECT_MILLIS = 120_000;
@@ -23,7 +27,7 @@ public final class RemoteCallers {
     server.setSoTimeout(CONNECT_MILLIS);
   }
 
-  /** For {@link #serve}. */
+  /** Returns the port that the nodes must pass to {@link #serve}. */
   public int port() {
     return server.getLocalPort();
   }
@@ -38,7 +42,7 @@ public final class RemoteCallers {
     }
   }
 
-  /** In nanoseconds, of the calls that were answered since it was asked last. */
+  /** Returns the latencies that all nodes have recorded since the previous call, in nanoseconds. */
   public Histogram takeLatencies() throws IOException {
     Histogram all = new Histogram(3);
     for (DataInputStream in : askAll("latencies")) {

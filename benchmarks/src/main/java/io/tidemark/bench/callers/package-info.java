@@ -1,5 +1,6 @@
 /**
- * Callers on the nodes, and their orders. JRaft's benchmark compiles this package too, so that both
- * get the same work. So it uses nothing of Tidemark.
+ * Generates state machine commands inside the nodes' own processes, as an embedded application
+ * would. The SOFAJRaft benchmark compiles this package too, so that both systems get the same load.
+ * It therefore must not depend on Tidemark. Start with {@code Callers}.
  */
 package io.tidemark.bench.callers;

@@ -6,7 +6,9 @@ import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Draws a run as SVG: the latency of each load and the nodes' resources, with the faults shaded.
+ * Draws the SVG timeline of a chaos test, so that latency spikes and resource leaks can be matched
+ * to injected faults. It plots each workload's latency and each node's heap, threads and open
+ * files, and shades the periods in which a fault was active.
  */
 public final class ChaosChart {
   private static final int LEFT = 70;

@@ -28,7 +28,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Checks the guarantees on real nodes that are sick, cut off or dead. */
+/**
+ * Implements {@code bench chaos}, which checks Tidemark's guarantees on three real processes under
+ * crashes, network partitions, disk failures and other random faults. This class parses the options
+ * and writes the report, while {@link ChaosRun} conducts the test.
+ */
 @Command(
     name = "chaos",
     description = {

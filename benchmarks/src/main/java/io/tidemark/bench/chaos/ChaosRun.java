@@ -30,14 +30,18 @@ import java.util.Set;
 import java.util.stream.LongStream;
 
 /**
- * One run: it starts the loads, plays episodes of faults, and lets the loads check their history.
+ * Conducts one chaos test on a local cluster. It starts the client workloads, and then repeatedly
+ * injects one or two faults, removes them, and waits for the cluster to recover. Each such cycle is
+ * called an episode. Finally, each workload compares the responses that it received with the data
+ * in the cluster.
  */
 public final class ChaosRun {
   /**
    * @param seconds no episode begins after this time
-   * @param recoverySeconds the time for the cluster and all loads to recover from an episode
-   * @param plants whether it breaks promises on purpose
-   * @param upgrade takes the place of the faults; null for none
+   * @param recoverySeconds how long the cluster and the workloads may take to recover from an
+   *     episode
+   * @param plants whether to violate guarantees on purpose, in order to test the checks
+   * @param upgrade a rolling upgrade to run instead of the faults, or null
    */
   public record Plan(
       long seed,
@@ -52,7 +56,10 @@ public final class ChaosRun {
   private static final long HEALTH_POLL_MILLIS = 250;
   private static final long EMPTY_EPISODE_MILLIS = 10_000;
 
-  /** Longer than a session, so that a node which is about to be fenced does not pass as healthy. */
+  /**
+   * How long the cluster must stay healthy to count as recovered. This exceeds the broker session
+   * timeout, so that a node which is about to be fenced does not pass as healthy.
+   */
   private static final long CALM_NANOS = MILLISECONDS.toNanos(2_500);
 
   private static final long REPORT_NANOS = SECONDS.toNanos(10);
@@ -94,7 +101,7 @@ public final class ChaosRun {
     return options;
   }
 
-  /** Also after {@link #run} has failed. */
+  /** Returns what has been recorded, which is also available after {@link #run} has failed. */
   public ChaosRunLog log() {
     return log;
   }
@@ -133,7 +140,7 @@ public final class ChaosRun {
     sampleResources();
   }
 
-  /** Returns whether the cluster has recovered from each. */
+  /** Runs episodes until the time is up. Returns false as soon as the cluster fails to recover. */
   private boolean playEpisodes() throws Exception {
     // From here, because the first sample of the resources can take as long as a short run.
     double end = log.secondsAt(System.nanoTime()) + plan.seconds();
@@ -181,7 +188,9 @@ public final class ChaosRun {
     }
   }
 
-  /** Returns whether the cluster has recovered. */
+  /**
+   * Waits for recovery, records the episode's outcome, and returns whether the cluster recovered.
+   */
   private boolean conclude(FaultEpisode episode) throws Exception {
     long healedAt = System.nanoTime();
     boolean recovered = awaitRecovery(episode.toString());
@@ -297,7 +306,7 @@ public final class ChaosRun {
             "nodes " + ended + " ended during the checks");
   }
 
-  /** With the time of day, as in the nodes' logs. */
+  /** Prints progress with the time of day, so that it can be matched with the nodes' logs. */
   private void report(String text) {
     progress.report(
         String.format(

@@ -9,16 +9,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The events of a run, for the figures and the chart. Times are {@link System#nanoTime}. */
+/**
+ * Collects what happened during a chaos test, for the final report and chart: the injected faults,
+ * each workload's latencies, violated guarantees, and the nodes' resource usage. Times are values
+ * of {@link System#nanoTime}.
+ */
 public final class ChaosRunLog {
   /** A fault, as it took place. */
   record Span(ChaosFault fault, long start, long end) {}
 
   /**
-   * An episode, up to its recovery.
+   * The effects of one episode of faults, from their injection until the cluster had recovered.
    *
-   * @param stallsMs the longest stall of each load
-   * @param ended the nodes that ended by themselves
+   * @param oneSickNode whether the faults affected at most one node
+   * @param stallsMs each workload's longest time without progress
+   * @param ended the nodes that shut down or crashed without being stopped by the test
    */
   public record Outcome(boolean oneSickNode, Map<String, Long> stallsMs, Set<Integer> ended) {}
 

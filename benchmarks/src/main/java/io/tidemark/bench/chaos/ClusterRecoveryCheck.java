@@ -9,7 +9,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Finds out whether the cluster and the loads have recovered. */
+/**
+ * Tells the chaos test whether the cluster has recovered from a fault, so that the next fault can
+ * be injected. Recovery means that there is an active controller, no broker is fenced, every
+ * partition has a leader, every replica has been in sync since the fault, and every client workload
+ * completes operations again.
+ */
 final class ClusterRecoveryCheck {
   private static final long ANSWER_SECONDS = 2;
 
@@ -23,12 +28,14 @@ final class ClusterRecoveryCheck {
     this.timelines = timelines;
   }
 
-  /** At the last look. */
+  /** Returns the active controller's node ID as of the last check, or -1. */
   int controller() {
     return controller;
   }
 
-  /** Null if all nodes serve, all replicas were in sync, and all loads have worked since then. */
+  /**
+   * Describes what has not yet recovered since the given time, or returns null if everything has.
+   */
   String problem(long since) throws InterruptedException {
     try {
       var nodes = answer(cluster.client().describeCluster());

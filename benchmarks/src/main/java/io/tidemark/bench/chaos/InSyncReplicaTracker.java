@@ -7,8 +7,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The replicas that have been in sync since a fault. On an overloaded machine, some follower is
- * always out for a moment because it was slow. So all replicas are never in sync at once.
+ * Remembers which replicas have been in their partition's in-sync replica set at least once since
+ * the chaos test's last fault. The test cannot wait until all replicas are in sync at the same
+ * moment, because on an overloaded host some follower is nearly always briefly behind.
  */
 final class InSyncReplicaTracker {
   private final Map<String, Set<Integer>> brokersByPartition = new HashMap<>();

@@ -29,8 +29,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Takes the nodes from an older build to this one, back, and to this one again, one at a time. Then
- * it raises the feature level, and checks that the older build is refused.
+ * Tests compatibility with an older Tidemark build, for {@code bench chaos --upgrade-from}. While
+ * clients keep working, it restarts one node at a time to upgrade the cluster, roll it back, and
+ * upgrade it again.
+ *
+ * <p>If this build supports a higher feature level (the cluster-wide version that enables new
+ * formats and requests), the test then raises that level and checks that the older build can no
+ * longer start.
  */
 public final class RollingUpgrade {
   private static final long EXIT_SECONDS = 120;
@@ -90,7 +95,10 @@ public final class RollingUpgrade {
     return cluster.awaitCluster("a controller", it -> it.controllerId() >= 0).controllerId();
   }
 
-  /** The controller's node is the last one. So each build is the controller of the other one. */
+  /**
+   * Restarts all nodes with the other build. The active controller goes last, so that each build
+   * gets to control brokers of the other build.
+   */
   private void roll(boolean up) throws Exception {
     List<Integer> waiting =
         new ArrayList<>(IntStream.rangeClosed(1, nodes.count()).boxed().toList());
@@ -168,7 +176,10 @@ public final class RollingUpgrade {
     }
   }
 
-  /** Its own directory refuses it. With an empty one, the cluster does. */
+  /**
+   * Checks that the older build exits both on its upgraded data directory and, with an empty
+   * directory, when it contacts the cluster.
+   */
   private void checkThatTheOlderBuildIsRefused(Nemesis nemesis) throws Exception {
     Path data = nodes.dataOf(1);
     stop(1, false);

@@ -10,9 +10,12 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Measures how long starting nodes wait for a processor. A start is about 4 s of work for the main
- * thread. On overbooked cores, that thread competes with each thread of the loads and the other
- * nodes, and takes 20 times as long. The time in which it is blocked does not count here.
+ * Measures how long restarting nodes wait for a CPU, so that the chaos test can extend its recovery
+ * timeout on an overloaded host instead of reporting a stuck cluster.
+ *
+ * <p>A start needs about 4 s of CPU time on the main thread, but can take 20 times as long when
+ * that thread competes with the clients and the other nodes. Only time in Linux's run queue counts,
+ * so a deadlocked node still times out.
  */
 final class StartupCpuWaitMeter {
   private final Path proc;

@@ -1,5 +1,10 @@
 /**
- * {@code bench chaos} runs workloads on real nodes, injects faults that are drawn from a seed, and
- * then checks the history that the clients saw. Start with {@code ChaosRun}.
+ * Implements {@code bench chaos}, which runs client workloads on three real nodes, injects random
+ * faults, and then checks that no guarantee was violated. It covers the actors, threads, sockets
+ * and files that the deterministic simulator leaves out.
+ *
+ * <p>Start with {@code ChaosRun}. The faults are in the subpackage {@code fault}, and the clients
+ * with their checks in {@code workload}. {@code docs/internals/chaos.md} explains how to run the
+ * test and read its results.
  */
 package io.tidemark.bench.chaos;

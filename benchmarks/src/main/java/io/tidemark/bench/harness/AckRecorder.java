@@ -9,7 +9,11 @@ import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
-/** Counts what was acknowledged and how long that took. Thread-safe. */
+/**
+ * Counts a benchmark's acknowledged and failed operations, and records their latencies. Client
+ * callbacks write to it, while {@link MeasurementWindow} reads it to compute throughput and
+ * percentiles. This class is thread-safe.
+ */
 public class AckRecorder {
   private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(10);
   private static final int DIGITS = 3;
@@ -29,15 +33,17 @@ public class AckRecorder {
   }
 
   /**
-   * @param number the record's; records go to the partitions in turn
-   * @param since nanoseconds: from when its latency counts
+   * @param number identifies the record; its partition is this number modulo the partition count
+   * @param since the {@link System#nanoTime} from which the latency counts
    */
   public void acknowledged(long number, long since, long now) {
     byPartition.incrementAndGet((int) (number % byPartition.length()));
     latencies.recordValue(Math.min(Math.max(0, now - since), LONGEST_NANOS));
   }
 
-  /** Counts a record that nobody waits for. One thread at a time for each partition. */
+  /**
+   * Counts a consumed record, without a latency. Calls for one partition must not be concurrent.
+   */
   public void read(int partition) {
     byPartition.setRelease(partition, byPartition.getPlain(partition) + 1);
   }
@@ -49,7 +55,9 @@ public class AckRecorder {
     }
   }
 
-  /** Each one may have left a marker in each partition. */
+  /**
+   * Returns the number of finished transactions. Each may have left a marker in every partition.
+   */
   public long transactions() {
     return transactions.sum();
   }
@@ -71,7 +79,7 @@ public class AckRecorder {
     return failed.sum();
   }
 
-  /** Null when none. */
+  /** Returns the reason for the first failure, or null if nothing has failed. */
   public String firstFailure() {
     return firstFailure.get();
   }

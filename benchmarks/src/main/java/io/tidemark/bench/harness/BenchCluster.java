@@ -27,7 +27,12 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** The cluster of one run: three nodes and a client, and nothing of it is left behind. */
+/**
+ * Provides the cluster for one benchmark run: three node processes with temporary directories, and
+ * a client in the current process. Benchmarks use it to create topics and to read the nodes'
+ * counters. The processes and directories are removed when the run ends, even after a failure or
+ * Ctrl-C.
+ */
 public final class BenchCluster {
   /** One run against a new cluster. */
   public interface Benchmark {
@@ -73,9 +78,9 @@ public final class BenchCluster {
   }
 
   /**
-   * Starts it, measures, and removes it.
+   * Starts a cluster, runs the benchmark against it, and removes the cluster.
    *
-   * @param settings of the nodes, as JVM options
+   * @param settings provides the nodes' JVM options
    */
   public static RunResults run(
       ClusterOptions options, NodeOptions settings, ProgressBar progress, Benchmark benchmark)
@@ -84,7 +89,7 @@ public final class BenchCluster {
         new BenchCluster(options, options.security(), settings, progress), progress, benchmark);
   }
 
-  /** The same with management ports, and so with all metrics. */
+  /** Runs a benchmark on nodes whose management HTTP port, and thus all metrics, are enabled. */
   public static RunResults runWithHttp(
       ClusterOptions options, List<String> settings, ProgressBar progress, Benchmark benchmark)
       throws Exception {
@@ -94,7 +99,7 @@ public final class BenchCluster {
     return run(bench, progress, benchmark);
   }
 
-  /** The same with TLS, whatever the options say. */
+  /** Runs a benchmark on a cluster with TLS, regardless of the option {@code --security}. */
   public static RunResults runWithTls(
       ClusterOptions options, List<String> settings, ProgressBar progress, Benchmark benchmark)
       throws Exception {
@@ -114,7 +119,8 @@ public final class BenchCluster {
       return benchmark.run(bench);
     } catch (Exception e) {
       if (bench.cleaned.get()) {
-        // Interrupted: the process ends when everything is cleaned up, and this is no news.
+        // The shutdown hook has killed the nodes, for example after Ctrl-C. Wait for the JVM to
+        // exit instead of reporting the resulting failure.
         new CountDownLatch(1).await();
       }
       bench.showLogs();
@@ -159,7 +165,7 @@ public final class BenchCluster {
     return progress;
   }
 
-  /** A topic with a replica on each node, when all of them are in sync. */
+  /** Creates a topic with a replica on each node, and waits until all replicas are in sync. */
   public TopicDescription createTopic(String name, int partitions) throws Exception {
     return createTopic(name, partitions, "delete");
   }
@@ -172,7 +178,7 @@ public final class BenchCluster {
     return cluster.awaitInSync("topic ready", name);
   }
 
-  /** Lets time pass while the nodes run. */
+  /** Sleeps until the given time, but fails if a node exits unexpectedly in the meantime. */
   public void pauseUntil(long nanoTime) throws InterruptedException {
     for (long left; (left = nanoTime - System.nanoTime()) > 0; ) {
       cluster.checkNodes();
@@ -181,15 +187,15 @@ public final class BenchCluster {
   }
 
   /**
-   * What a node has counted since it was started.
+   * Returns a node's storage counters since its start.
    *
-   * @param collect whether it collects its garbage first
+   * @param collect whether the node runs a garbage collection first
    */
   public Counts countsOf(int id, boolean collect) throws Exception {
     return Counts.parse(ask(id, collect).get(1));
   }
 
-  /** The same for its process as a whole. */
+  /** Returns a node's JVM counters, optionally after a garbage collection. */
   public JvmCounters processCountsOf(int id, boolean collect) throws Exception {
     return JvmCounters.parse(ask(id, collect).get(2));
   }
@@ -239,7 +245,7 @@ public final class BenchCluster {
     }
   }
 
-  /** What went wrong is in the nodes' logs, which go with their directories. */
+  /** Prints the end of the nodes' logs, which are about to be deleted with their directories. */
   private void showLogs() {
     OptionalInt ended = nodes.exitedNode();
     if (ended.isPresent()) {
@@ -266,7 +272,7 @@ public final class BenchCluster {
     try {
       Runtime.getRuntime().removeShutdownHook(cleaner);
     } catch (IllegalStateException e) {
-      // It runs, or has run, itself: the process is being ended.
+      // The JVM is already shutting down, so the hook can no longer be removed.
       return;
     }
   }

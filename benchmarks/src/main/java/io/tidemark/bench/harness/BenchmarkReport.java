@@ -11,17 +11,18 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The figures of all runs, as a table and as JSON.
+ * Formats the results of a {@code bin/tidemark bench} command as a table or as JSON. For repeated
+ * runs, it shows the median, minimum and maximum of each metric.
  *
- * @param parameters what was measured, by name
- * @param runs at least one, all with the same figures
+ * @param parameters the benchmark's options, by name
+ * @param runs at least one run; all runs must report the same metrics
  */
 public record BenchmarkReport(
     String benchmark, Map<String, Object> parameters, List<RunResults> runs) {
   private static final int LABEL = 38;
   private static final int COLUMN = 14;
 
-  /** What stands in the middle of an odd number of values, and just below it of an even one. */
+  /** Returns the median, or the lower of the two middle values if their number is even. */
   static Figure median(List<Figure> figures) {
     return sorted(figures).get((figures.size() - 1) / 2);
   }

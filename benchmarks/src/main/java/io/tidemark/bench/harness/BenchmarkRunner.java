@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Repeats a benchmark, and tells what came out. */
+/**
+ * Runs a benchmark as often as {@code --runs} specifies, each time on a new cluster, and prints the
+ * report. The exit code is 1 if a correctness check failed in any run.
+ */
 public final class BenchmarkRunner {
   private BenchmarkRunner() {}
 

@@ -12,7 +12,11 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/** Options that all benchmarks have. */
+/**
+ * The command-line options that the subcommands of {@code bin/tidemark bench} share, such as the
+ * flush policy, data directory and security mode. It also has helpers that report invalid options
+ * as usage errors.
+ */
 public final class ClusterOptions {
   private static final int MAX_RUNS = 100;
 
@@ -66,7 +70,7 @@ public final class ClusterOptions {
   @Option(names = "--json", description = "Ends with one line of JSON.")
   private boolean json;
 
-  /** Call it first. */
+  /** Validates the options. Call this before using them. */
   public void check() {
     require(
         flush.equals("each-commit") || flush.equals("os"),
@@ -103,7 +107,7 @@ public final class ClusterOptions {
     return names;
   }
 
-  /** Fills no disk on purpose. */
+  /** Rejects an option whose data would not fit on the disk. */
   public void requireSpace(String option, double bytes) throws IOException {
     long free = Files.getFileStore(parent()).getUsableSpace();
     require(
@@ -155,7 +159,7 @@ public final class ClusterOptions {
     return spec.root().userObject().getClass();
   }
 
-  /** Below it everything is made. */
+  /** Returns the directory in which the benchmark creates its files. */
   public Path parent() {
     if (directory != null) {
       return directory.toAbsolutePath();

@@ -3,7 +3,7 @@ package io.tidemark.bench.harness;
 import java.util.Map;
 import picocli.CommandLine.Option;
 
-/** How long it is done. */
+/** The command-line options for how long a benchmark warms up and how long it then measures. */
 public final class DurationOptions {
   private static final int MAX_SECONDS = 3_600;
 
@@ -31,7 +31,7 @@ public final class DurationOptions {
     this.seconds = seconds;
   }
 
-  /** Call it first. */
+  /** Validates the options. Call this before using them. */
   public void check(ClusterOptions cluster) {
     cluster.require("--seconds", seconds, 1, MAX_SECONDS);
     cluster.require("--warmup", warmup, 0, MAX_SECONDS);

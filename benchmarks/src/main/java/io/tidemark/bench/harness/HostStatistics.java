@@ -8,7 +8,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** What Linux tells of all processes together; elsewhere nothing is known. */
+/**
+ * Reads CPU, I/O and scheduling counters of the host and of individual processes from Linux's
+ * {@code /proc}. Benchmarks use them to report resource usage, and to show whether other processes
+ * disturbed a measurement. On other operating systems, the methods that list threads fail, and the
+ * others return 0 or "unknown".
+ */
 public final class HostStatistics {
   private static final double TICKS_PER_SECOND = 100;
   private static final int BUSY_AND_IDLE = 8;
@@ -56,7 +61,7 @@ public final class HostStatistics {
     return CpuTime.parse(read(Path.of("/proc/stat")));
   }
 
-  /** Over the last minute; "unknown" when it is. */
+  /** Returns the one-minute load average, or "unknown". */
   static String loadAverage() {
     String text = read(Path.of("/proc/loadavg"));
     return text.isEmpty() ? "unknown" : text.split(" ")[0];

@@ -9,12 +9,14 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A JVM's work since its start, and its resources now.
+ * A snapshot of one JVM's cumulative counters and current resource usage, from which benchmarks
+ * compute costs per operation and detect leaks. Messages and flushes are counted by the fault
+ * injection Java agent, and are 0 in a JVM without it.
  *
- * @param messages that actors have handled; 0 without the agent
- * @param flushes of files and directories; 0 without the agent
- * @param allocatedBytes on the heap
- * @param openFiles with sockets
+ * @param messages the number of messages that actors have handled
+ * @param flushes the number of flushes of files and directories
+ * @param allocatedBytes the total heap allocation since the JVM started
+ * @param openFiles the number of file descriptors, including sockets
  */
 public record JvmCounters(
     long messages,

@@ -7,11 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
 
-/** Has partitions led by the node that a measurement needs there. */
+/**
+ * Moves the leadership of all partitions of a topic to one node, so that a benchmark controls
+ * whether the node that it kills is a leader, the active controller, or both. It makes that node
+ * the preferred replica, and waits for the controller to rebalance the leaders.
+ */
 public final class LeaderPlacement {
   private static final int ATTEMPTS = 5;
 
-  /** Of the nodes: the preferred leader takes over soon after it was made so. */
+  /** JVM options for the nodes, which make a new preferred leader take over quickly. */
   public static final List<String> SETTINGS =
       List.of("-Dtidemark.controller.leader-balance-interval=1s");
 
@@ -29,10 +33,10 @@ public final class LeaderPlacement {
   }
 
   /**
-   * Has one node lead all partitions.
+   * Makes one node the leader of all partitions, and starts over if the controller changes.
    *
-   * @param leader which one, by the id of the node with the controller
-   * @return the topic then, with that controller and all replicas in sync
+   * @param leader chooses that node, given the active controller's node ID
+   * @return the topic's state once the node leads and all replicas are in sync
    */
   public TopicDescription arrange(IntUnaryOperator leader) throws Exception {
     for (int i = 0; i < ATTEMPTS; i++) {

@@ -7,12 +7,13 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /**
- * What happened while it was measured.
+ * The throughput, latencies and resource usage during the measured part of a benchmark, which
+ * follows the warmup. {@link #measure} collects them while the load runs on other threads.
  *
- * @param seconds how long it took
- * @param records acknowledged meanwhile
- * @param perSecond how many a second, for each second of it
- * @param latencies of these records, in nanoseconds
+ * @param seconds the length of the measurement
+ * @param records the number of records acknowledged during the measurement
+ * @param perSecond the throughput in each second
+ * @param latencies the latencies of those records, in nanoseconds
  */
 public record MeasurementWindow(
     double seconds,
@@ -25,7 +26,7 @@ public record MeasurementWindow(
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  /** The time begins with the first record acknowledged: connecting is no part of it. */
+  /** Warms up and then measures. The warmup begins with the first acknowledgement. */
   public static MeasurementWindow measure(
       BenchCluster cluster, AckRecorder tally, int warmup, int seconds) throws Exception {
     awaitMoreThan(0, cluster, tally);
@@ -59,7 +60,7 @@ public record MeasurementWindow(
         used);
   }
 
-  /** Also returns when a call has failed. */
+  /** Waits until more than {@code count} operations have been acknowledged, or one has failed. */
   public static void awaitMoreThan(long count, BenchCluster cluster, AckRecorder tally)
       throws InterruptedException {
     long until = System.nanoTime() + TIMEOUT_NANOS;
@@ -107,7 +108,7 @@ public record MeasurementWindow(
         .faultIf(none, "nothing was acknowledged while it was measured" + suffix);
   }
 
-  /** In milliseconds; unknown when there are none: 0 would be the best that there is. */
+  /** Returns milliseconds, or NaN without samples, because 0 would look like a perfect result. */
   private static double percentile(Histogram latencies, double percentile) {
     return latencies.getTotalCount() == 0
         ? Double.NaN

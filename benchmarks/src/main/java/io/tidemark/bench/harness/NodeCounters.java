@@ -14,15 +14,19 @@ import java.nio.file.StandardCopyOption;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Runs in a measured node as its {@code tidemark.storage.metrics}. Each line on the node's standard
- * input asks for its {@link Counts} and {@link JvmCounters}, which then stand in the file that a
- * system property names, behind that line.
+ * Counts disk writes and flushes inside a benchmark node, and reports them to the benchmark process
+ * without needing the node's HTTP port. It is installed through the setting {@code
+ * tidemark.storage.metrics}.
+ *
+ * <p>{@link BenchCluster} requests the counters by writing a line to the node's standard input.
+ * This class then atomically replaces a file with three lines: the request, the {@link Counts} and
+ * the {@link JvmCounters}.
  */
 public final class NodeCounters implements StorageMetrics {
-  /** The system property. */
+  /** The system property that names the file for the responses. */
   static final String FILE = "tidemark.bench.counters";
 
-  /** In a question: collect garbage first. */
+  /** A request with this prefix triggers a garbage collection before the counters are read. */
   static final String COLLECT = "collect";
 
   private static final LongAdder COMMITS = new LongAdder();
@@ -37,14 +41,14 @@ public final class NodeCounters implements StorageMetrics {
   }
 
   /**
-   * Since the node was started.
+   * A node's storage and garbage collection counters since its start.
    *
-   * @param commits group commits
-   * @param forces those that waited until the disk had them
-   * @param forceNanos how long, added up
-   * @param bytes of journal entries in all commits
-   * @param heapBytes in use now
-   * @param collectMillis in garbage collections
+   * @param commits the number of group commits
+   * @param forces the number of group commits that waited for an fsync
+   * @param forceNanos the total time of those fsyncs
+   * @param bytes the size of the journal entries in all commits
+   * @param heapBytes the heap currently in use
+   * @param collectMillis the total time of garbage collections
    */
   public record Counts(
       long commits, long forces, long forceNanos, long bytes, long heapBytes, long collectMillis) {
@@ -77,7 +81,7 @@ public final class NodeCounters implements StorageMetrics {
           .formatted(commits, forces, forceNanos, bytes, heapBytes, collectMillis);
     }
 
-    /** What was added since then; the heap is as it is. */
+    /** Returns the increase of each counter, together with the current heap usage. */
     Counts since(Counts before) {
       return new Counts(
           commits - before.commits,

@@ -8,14 +8,21 @@ import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Option;
 
-/** Measures the same processes again and again, so that their compilers warm up only once. */
+/**
+ * Implements the option {@code --turns}, which keeps a benchmark's cluster running and measures
+ * once for each line on standard input. This lets {@code benchmarks/run cluster} alternate between
+ * Tidemark and another system without repeating the JIT warmup.
+ */
 public final class RepeatedMeasurement {
   @Option(
       names = "--turns",
       description = "Measures once for each line of standard input, and prints a line of JSON.")
   private boolean turns;
 
-  /** Ends with the first turn that fails. */
+  /**
+   * Wraps a benchmark so that, with {@code --turns}, it repeats until the input ends or a check
+   * fails.
+   */
   public Benchmark of(ClusterOptions cluster, Map<String, Object> parameters, Benchmark turn) {
     if (!turns) {
       return turn;

@@ -6,11 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the processes have used up to a moment.
+ * A snapshot of the CPU time and disk writes of a benchmark's client, nodes and host. {@link
+ * ResourceUsageDelta} subtracts two snapshots to get the cost of a measurement.
  *
- * @param client CPU seconds of this process
- * @param nodes those of the nodes, in the order of their ids
- * @param bytesWritten to the machine's disks
+ * @param client the CPU seconds of this process
+ * @param nodes each node's usage, ordered by node ID
+ * @param bytesWritten the bytes that all processes have written to the host's disks
  */
 public record ResourceUsage(
     double client, List<Node> nodes, HostStatistics.CpuTime machine, long bytesWritten) {

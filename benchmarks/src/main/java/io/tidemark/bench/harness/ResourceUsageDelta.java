@@ -6,12 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the processes have used between two moments.
+ * The CPU time and disk writes that a benchmark used between two {@link ResourceUsage} snapshots.
+ * It adds them to the report, as totals and as costs per record.
  *
- * @param client CPU seconds of this process
- * @param nodes those of the nodes, in the order of their ids
- * @param othersPercent the share of the machine that other processes took; NaN when not known
- * @param written bytes, to the machine's disks
+ * @param client the CPU seconds of this process
+ * @param nodes each node's usage, ordered by node ID
+ * @param othersPercent the share of the host's CPUs that unrelated processes used, or NaN if
+ *     unknown
+ * @param written the bytes that all processes wrote to the host's disks
  */
 public record ResourceUsageDelta(
     double client, List<Node> nodes, double othersPercent, long written) {

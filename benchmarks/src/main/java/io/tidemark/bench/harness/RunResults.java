@@ -8,9 +8,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The results of one run, in the order of the report. */
+/**
+ * Collects the named metrics of one benchmark run, in the order in which the report prints them. It
+ * also collects failed correctness checks, called faults here, which make the command exit with an
+ * error.
+ */
 public final class RunResults {
-  /** As the decimals of a figure: it is true or false. */
+  /** A special value of {@code decimals} that marks a metric as a boolean. */
   private static final int FLAG = -1;
 
   /**
@@ -52,7 +56,7 @@ public final class RunResults {
     return add(name, label, value ? 1 : 0, FLAG);
   }
 
-  /** Something that must not be: the command fails. */
+  /** Records a failed check if {@code wrong} is true, which makes the command fail. */
   public RunResults faultIf(boolean wrong, String what) {
     if (wrong) {
       faults.add(what);

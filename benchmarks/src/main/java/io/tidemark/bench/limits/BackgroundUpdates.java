@@ -9,7 +9,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Updates random entities and keys while nodes fail. Each thread has its own share of the IDs. */
+/**
+ * Keeps checking and updating random entities and map keys while {@link LargeJournalScenario} makes
+ * nodes fail, and records the slowest update. Each thread uses a disjoint set of IDs, so it always
+ * knows which value to expect.
+ */
 final class BackgroundUpdates implements AutoCloseable {
   static final int THREADS = 20;
   private static final long PAUSE_MS = 200;

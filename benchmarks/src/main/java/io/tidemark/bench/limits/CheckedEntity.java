@@ -9,8 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 
 /**
- * A persistent actor that carries out one {@link EntityRequest} and then stops, as a passivated
- * entity would. It compares the content and order of all events that it recovers.
+ * A persistent actor with which benchmarks fill the replicated journal and detect lost events. It
+ * verifies the content and order of the events that it recovers, writes the events that one {@link
+ * EntityRequest} asks for, and then stops, as a passivated entity would.
  */
 final class CheckedEntity extends AbstractPersistentActor {
   private static final String WRITE = "write";

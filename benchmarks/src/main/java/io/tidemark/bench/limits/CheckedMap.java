@@ -11,7 +11,11 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
-/** A replicated map with UUIDs as keys. Each value follows from its key's number and a version. */
+/**
+ * Fills a replicated map with benchmark data, and checks that the data can be read back. Keys and
+ * values are derived from an index and a version, so that a million entries can be verified without
+ * keeping a copy in the client.
+ */
 public final class CheckedMap {
   private final ReplicatedMap<ByteBuffer> map;
   private final int valueBytes;

@@ -5,7 +5,10 @@ import io.tidemark.recipes.ReplicatedMap;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** Random values in one map or in many. Each is read back, and compared. */
+/**
+ * Checks, for {@code bench limits}, that nodes with small heaps can hold one very large replicated
+ * map or many small maps. It writes reproducible random values, and reads every value back.
+ */
 public final class LargeMapScenario implements LargeStateScenario {
   private static final int IN_FLIGHT = 128;
 

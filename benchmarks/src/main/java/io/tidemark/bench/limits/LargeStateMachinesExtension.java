@@ -19,7 +19,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Makes a node run counters with timers, and maps. {@code akka.extensions} names it. */
+/**
+ * An Akka extension that starts, on each node, the state machines that the capacity test {@code
+ * bench limits} fills: counters that can schedule timers, and a configurable number of replicated
+ * maps.
+ */
 public final class LargeStateMachinesExtension extends AbstractExtensionId<Extension>
     implements ExtensionIdProvider {
   /** The system property with the number of maps. */
@@ -59,7 +63,7 @@ public final class LargeStateMachinesExtension extends AbstractExtensionId<Exten
     return IntStream.range(0, count).mapToObj(it -> set.refFor("user-" + it)).toList();
   }
 
-  /** How many of all calls a counter gets, when the counters take turns. */
+  /** Returns how many commands one counter receives when they are distributed round-robin. */
   static long shareOf(int counter, int counters, int calls) {
     return calls / counters + (counter < calls % counters ? 1 : 0);
   }

@@ -16,7 +16,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Shows that large states work in small heaps, also after a restart. */
+/**
+ * Implements {@code bench limits}, which checks that nodes with small heaps can hold large amounts
+ * of state, such as ten million idempotency keys or a 2 GiB map. It fills a cluster, verifies the
+ * data before and after a restart of all nodes, and reports their resource usage.
+ */
 @Command(
     name = "limits",
     description = {
@@ -197,7 +201,7 @@ public final class LimitsCommand implements Callable<Integer> {
     bench.processes().awaitNodes();
   }
 
-  /** Adds the highest values of any node, and returns that of the threads. */
+  /** Reports the highest heap, thread and disk usage of any node, and returns the thread count. */
   private static long note(BenchCluster bench, String phase, long start, RunResults figures)
       throws Exception {
     double seconds = (System.nanoTime() - start) / 1e9;

@@ -7,7 +7,12 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
-/** Commands with idempotency keys. A sample of all ages is repeated, and gets the first replies. */
+/**
+ * Checks, for {@code bench limits}, that state machines can remember millions of idempotency keys
+ * with a small heap. It increments counters with a new key for each command, and then resends a
+ * sample of old and recent commands. Each must return its original reply without changing a counter
+ * again.
+ */
 public final class ManyIdempotencyKeysScenario implements LargeStateScenario {
   private static final int COUNTERS = 1_009;
   private static final int SAMPLE = 10_000;

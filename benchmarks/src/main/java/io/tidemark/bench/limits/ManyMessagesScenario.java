@@ -11,7 +11,11 @@ import io.tidemark.bench.machines.WalletTransferLoad;
 import io.tidemark.bench.machines.WalletsExtension;
 import io.tidemark.client.PartitionReader;
 
-/** Messages between the same machines. They must leave nothing in the heap or the compacted log. */
+/**
+ * Checks, for {@code bench limits}, that delivered messages between state machines leave nothing
+ * behind. A fixed set of state machines exchanges millions of messages, and neither the nodes'
+ * heaps nor the compacted log may grow with the number of messages.
+ */
 final class ManyMessagesScenario implements LargeStateScenario {
   private static final int MAX_MORE_HEAP_MIB = 8;
 
@@ -29,7 +33,8 @@ final class ManyMessagesScenario implements LargeStateScenario {
     this.bench = bench;
     this.figures = figures;
     this.messages = messages;
-    // Many callers fill the rounds. But each must send far more than its wallets may keep.
+    // More callers improve batching. However, each must send far more messages than the log may
+    // keep for its wallets, or a leak would go unnoticed.
     this.callers = Math.max(256, Math.min(2_000, messages / 5_000));
   }
 
@@ -45,7 +50,7 @@ final class ManyMessagesScenario implements LargeStateScenario {
         .faultIf(more > MAX_MORE_HEAP_MIB, "the heap has grown by %s MiB".formatted(more));
   }
 
-  /** The most of any node, in MiB. */
+  /** Waits for this many messages, and returns the largest live heap of any node, in MiB. */
   private long heapAfter(int count) throws Exception {
     while (tally.acknowledged() < count) {
       MeasurementWindow.awaitMoreThan(tally.acknowledged(), bench, tally);

@@ -6,7 +6,12 @@ import io.tidemark.machine.Machines;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Timers that are all due at the same time, after the restart. Each must fire once. */
+/**
+ * Checks, for {@code bench limits}, that nodes with small heaps can store and fire a large number
+ * of state machine timers. All timers are due at the same moment, which is meant to follow the
+ * restart of all nodes. Each timer increments a counter, which shows whether it fired exactly once
+ * and not early.
+ */
 public final class ManyTimersScenario implements LargeStateScenario {
   /**
    * @param bytes of each timer's command

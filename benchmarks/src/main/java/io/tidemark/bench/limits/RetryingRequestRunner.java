@@ -11,7 +11,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 
-/** Makes many calls at once. It repeats those that fail, so each must be safe to repeat. */
+/**
+ * Sends a benchmark's numbered requests with a limited number in flight, for example to fill or
+ * verify a large map. Requests that fail with a {@link MachineException} are retried, so they must
+ * be idempotent. Any other failure, or three minutes without a success, aborts the benchmark.
+ */
 public final class RetryingRequestRunner {
   /** How long a benchmark waits without any reply before it fails. */
   static final long PATIENCE_SECONDS = 180;

@@ -19,7 +19,9 @@ import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
 
 /**
- * Makes a node run counters, a map and locks. Akka loads it where {@code akka.extensions} names it.
+ * An Akka extension that starts, on each node, the replicated state machines that benchmarks and
+ * the chaos test use: counters, a map and locks. If {@link #CALLERS_PORT} is set, it also lets the
+ * benchmark generate load from inside the node.
  */
 public final class BenchMachinesExtension
     extends AbstractExtensionId<BenchMachinesExtension.Started> implements ExtensionIdProvider {
@@ -29,7 +31,7 @@ public final class BenchMachinesExtension
   /** The system property with the port of {@link RemoteCallers}, if callers run on the nodes. */
   public static final String CALLERS_PORT = "bench.machines.callers-port";
 
-  /** For a node that runs them. */
+  /** The setting that makes a node load this extension. */
   public static final String SETTINGS =
       "akka.extensions += \"" + BenchMachinesExtension.class.getName() + "\"";
 
@@ -39,7 +41,7 @@ public final class BenchMachinesExtension
 
   public record Added(long n) {}
 
-  /** There is nothing to be asked of it. */
+  /** An empty extension instance, because only its creation has an effect. */
   public static final class Started implements Extension {
     private Started() {}
   }

@@ -11,7 +11,11 @@ import io.tidemark.machine.Machines;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
-/** Measures calls that begin in the nodes' own processes, as an application's do. */
+/**
+ * Measures the throughput and latency of state machine commands that are sent from inside the
+ * nodes, as in an application that embeds Tidemark, rather than from an external client. It also
+ * checks that the number of applied commands equals the number sent.
+ */
 record InNodeRequestMeasurement(
     RemoteCallers callers, boolean orders, int inFlight, int partitions, DurationOptions time)
     implements BenchCluster.Benchmark {

@@ -31,10 +31,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
- * Callers that compete for a key of the map and for a lock, and record a {@link OperationHistory}.
- * Each has its own connections and sessions, so some still ask a replaced leader while others know
- * the new one. They change to another key and lock now and then, which keeps the checker's search
- * short.
+ * Runs concurrent clients of the replicated map and the distributed locks, and checks that the
+ * history of their operations is linearizable. Benchmarks and the chaos test run it while nodes
+ * fail.
+ *
+ * <p>Each client has its own connections, so after a failover some clients still contact the old
+ * leader while others use the new one, which provokes stale reads. All clients compete for the same
+ * key and lock. They move to a new key or lock after 200 operations, because checking a long
+ * history can take exponential time.
  */
 public final class LinearizabilityLoad {
   private static final int OPERATIONS_PER_KEY = 200;
@@ -69,9 +73,9 @@ public final class LinearizabilityLoad {
   private volatile boolean stopped;
 
   /**
-   * Starts them.
+   * Starts the clients.
    *
-   * @param count callers of the map, from 1; as many compete for the lock
+   * @param count the number of clients, at least 1, each of which uses both the map and the lock
    */
   public LinearizabilityLoad(ProcessCluster cluster, int count, int partitions, Observer observer) {
     this.observer = observer;
@@ -219,7 +223,10 @@ public final class LinearizabilityLoad {
     }
 
     /**
-     * @param operation gets nothing for an unknown outcome; returns null if that has no effect
+     * Waits for a request's result, and adds it to the history.
+     *
+     * @param operation creates the history entry from the result, which is empty if the outcome is
+     *     unknown; it then returns null if the request cannot have changed anything
      */
     private <R> Optional<R> call(
         String key,

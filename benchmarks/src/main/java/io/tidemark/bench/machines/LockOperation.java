@@ -3,8 +3,9 @@ package io.tidemark.bench.machines;
 import java.util.Optional;
 
 /**
- * The sequential specification of a lock: it has one holder at a time, and its tokens rise. The
- * state is the last token, negated when the lock is free.
+ * An observed operation on a distributed lock, with the rule by which the linearizability checker
+ * decides whether it was legal: a lock has one holder at a time, and its fencing tokens increase.
+ * The model's state is the last fencing token, negated while the lock is free.
  */
 sealed interface LockOperation extends OperationHistory.Operation {
   record Acquire(long token) implements LockOperation {

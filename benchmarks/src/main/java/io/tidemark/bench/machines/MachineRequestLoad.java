@@ -19,8 +19,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
- * Calls 1,000 counters or keys in turns, with a fixed number of calls in flight. There is one
- * caller, so each result is known before: a counter counts the rounds, and a key has the last one.
+ * Generates the load for state machine benchmarks. It sends commands or queries round-robin to
+ * 1,000 replicated counters or map keys, with a fixed number in flight.
+ *
+ * <p>Because this class is the only writer, it knows which value every reply must contain. A lower
+ * value reveals a lost command, and a higher value reveals a command that ran twice.
  */
 final class MachineRequestLoad {
   static final int KEYS = 1_000;

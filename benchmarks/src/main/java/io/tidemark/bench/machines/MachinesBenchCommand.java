@@ -31,7 +31,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The rate of replicated state machines, and what a killed leader costs them. */
+/**
+ * Implements {@code bench machines}, which measures the throughput and latency of replicated state
+ * machines and, with {@code --kills}, how long requests wait during a leader failover. It also
+ * checks that no command is lost or runs twice, and that the replicated map and the locks are
+ * linearizable.
+ */
 @Command(
     name = "machines",
     description = {
@@ -268,11 +273,12 @@ public final class MachinesBenchCommand implements Callable<Integer> {
             0);
   }
 
-  /** Returns when the calls succeed again. */
+  /** Kills a node, and waits until requests succeed again or one has failed. */
   static void kill(BenchCluster bench, int node, AckRecorder calls, int inFlight) throws Exception {
     bench.nodes().kill(node);
     long killedAt = calls.acknowledged();
-    // Some call waits for each partition, so many further replies need all new leaders.
+    // Requests to a partition without a leader soon occupy all in-flight slots, so this many
+    // replies show that every partition has a leader again.
     do {
       bench.pauseUntil(System.nanoTime() + SETTLE_NANOS);
     } while (calls.acknowledged() - killedAt < 4L * inFlight && calls.failed() == 0);

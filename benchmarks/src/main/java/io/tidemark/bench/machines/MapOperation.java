@@ -3,8 +3,10 @@ package io.tidemark.bench.machines;
 import java.util.Optional;
 
 /**
- * The sequential specification of a key of the map. The state is its value. No value is written
- * twice, so a value stands for its revision.
+ * An observed operation on one key of the replicated map, with the rule by which the
+ * linearizability checker decides whether its result was possible. The model's state is the key's
+ * value. The test never writes the same value twice, so compare-and-set can be modelled with values
+ * instead of the map's revision numbers.
  */
 sealed interface MapOperation extends OperationHistory.Operation {
   long ABSENT = 0;

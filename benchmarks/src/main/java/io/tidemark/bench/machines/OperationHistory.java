@@ -10,8 +10,10 @@ import java.util.concurrent.TimeUnit;
 import org.opensearch.cluster.coordination.LinearizabilityChecker;
 
 /**
- * The operations that callers have seen, by key. OpenSearch's checker decides whether they are
- * linearizable (Herlihy and Wing, 1990), so Tidemark does not judge itself. Thread-safe.
+ * Records the operations that test clients performed on each map key or lock, with their start and
+ * end times, and checks that they are linearizable (Herlihy and Wing, 1990). It uses OpenSearch's
+ * checker, so that the verdict comes from code that is independent of Tidemark. This class is
+ * thread-safe.
  */
 final class OperationHistory {
   /** The end of an operation with an unknown outcome. It may take effect at any later time. */

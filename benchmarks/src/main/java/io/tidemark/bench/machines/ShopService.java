@@ -14,7 +14,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/** What the callers on the nodes call: a machine for each customer, and the counters. */
+/**
+ * Implements the benchmark application on Tidemark, for the load generators that run inside the
+ * nodes ({@link Callers}). It offers simple counters, and a shop with one state machine per
+ * customer, whose orders use timers and idempotency keys. The SOFAJRaft benchmark implements the
+ * same interface for comparison.
+ */
 public final class ShopService implements Callers.Service {
   public record Place(Order order, boolean expires) implements Command<Customer, Long> {}
 

@@ -19,7 +19,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Compares messages between machines with plain commands. */
+/**
+ * Implements {@code bench transfers}, which measures the cost of messages between state machines. A
+ * transfer is a command that makes one wallet state machine send a message to another. The
+ * benchmark compares the throughput and failover time of transfers with those of commands that send
+ * no message, and checks that each message is applied exactly once.
+ */
 @Command(
     name = "transfers",
     description = {
@@ -31,7 +36,7 @@ import picocli.CommandLine.Option;
 public final class TransfersCommand implements Callable<Integer> {
   private static final int PARTITIONS = 3;
 
-  /** Enough that each of the nine lanes has a transfer on its way at a kill. */
+  /** Enough to have a transfer in flight between each of the nine pairs of partitions at a kill. */
   private static final int CALLERS_AT_KILLS = 64;
 
   @Mixin private ClusterOptions cluster;

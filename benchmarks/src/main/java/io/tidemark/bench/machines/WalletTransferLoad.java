@@ -19,8 +19,10 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Callers that each move coins between two {@link WalletsExtension} of their own. A transfer counts
- * only when a query has shown its arrival.
+ * Generates messages between state machines, and checks that each is applied exactly once and in
+ * order. Each simulated client has two wallet state machines (see {@link WalletsExtension}), and
+ * repeatedly tells one to send a numbered coin to the other. Because delivery is asynchronous, a
+ * transfer counts as complete only when a query shows that the coin has arrived.
  */
 public final class WalletTransferLoad {
   private static final long STOP_MILLIS = 120_000;
@@ -77,7 +79,7 @@ public final class WalletTransferLoad {
     this.callers = IntStream.range(0, count).mapToObj(Caller::new).toList();
   }
 
-  /** Also continues after {@link #stopAndCheck}. */
+  /** Starts the transfers, or resumes them after {@link #stopAndCheck}. */
   public void start() {
     stopped = false;
     for (Caller it : callers) {
@@ -125,7 +127,9 @@ public final class WalletTransferLoad {
             });
   }
 
-  /** Random IDs use all lanes. Numbered ones would pair the same partitions again and again. */
+  /**
+   * Uses random IDs to cover all pairs of partitions. Sequential IDs would repeat the same pairs.
+   */
   private MachineRef<Wallet> newWallet() {
     return wallets.refFor(Long.toString(ThreadLocalRandom.current().nextLong(1L << 50), 36));
   }

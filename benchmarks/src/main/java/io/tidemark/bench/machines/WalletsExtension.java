@@ -15,7 +15,11 @@ import io.tidemark.machine.Machines;
 import io.tidemark.machine.Query;
 import java.util.concurrent.CompletableFuture;
 
-/** Makes a node run wallets that send numbered coins. {@code akka.extensions} names it. */
+/**
+ * An Akka extension that starts the wallet state machines with which benchmarks test messages
+ * between state machines. A wallet sends consecutively numbered coins to another wallet. The
+ * receiver counts gaps and repetitions in the numbers, which reveal lost and duplicated messages.
+ */
 public final class WalletsExtension extends AbstractExtensionId<Extension>
     implements ExtensionIdProvider {
   /** Has no effect if it is repeated. */
@@ -23,7 +27,7 @@ public final class WalletsExtension extends AbstractExtensionId<Extension>
 
   record Credit(long coin) implements Command<Wallet, Long> {}
 
-  /** Its result causes a call, whose result the payer counts. */
+  /** A credit whose reply makes the payer start an external call, and record that call's result. */
   record CreditWithReceipt(long coin) implements Command<Wallet, Long> {}
 
   record Print(long coin) implements ExternalCall<Long> {}

@@ -28,7 +28,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Checks that no rule takes a busy node for a sick one. */
+/**
+ * Implements {@code bench busy}, which checks that Tidemark's failure detection does not mistake a
+ * busy node for a faulty one. It writes at full speed while extra threads saturate the CPUs, and
+ * fails if an in-sync replica set, a partition leader or the active controller changes after the
+ * warmup.
+ */
 @Command(
     name = "busy",
     description = {
@@ -134,7 +139,7 @@ public final class BusyClusterCommand implements Callable<Integer> {
     return figures;
   }
 
-  /** They name the rule that has caused a change. */
+  /** Prints the nodes' last warnings, which explain why a replica or leader was replaced. */
   private static void showWarnings(BenchCluster bench) throws IOException {
     for (int id : BenchCluster.IDS) {
       List<String> warnings =

@@ -14,7 +14,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 
-/** The calls of {@code bench overload} to one kind of counters. */
+/**
+ * Sends increments to the deliberately slow counters of {@code bench overload}. It first measures
+ * how many requests per second the counters can handle, and can then send at any fixed rate,
+ * regardless of the replies. It counts the requests that succeed within their timeout and those
+ * that are rejected.
+ */
 final class OfferedLoad {
   private static final int IN_FLIGHT = 256;
   private static final long SECOND = 1_000_000_000;
@@ -50,7 +55,7 @@ final class OfferedLoad {
     return phase.inTime.acknowledged() * 1e9 / (System.nanoTime() - begin);
   }
 
-  /** An open loop. It returns at its end, without waiting for results. */
+  /** Sends at a fixed rate for the given time, and returns without waiting for the last replies. */
   Phase offer(double perSecond, int seconds) throws InterruptedException {
     Phase phase = new Phase();
     long begin = System.nanoTime();

@@ -20,7 +20,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** What callers get when they offer more than the capacity. */
+/**
+ * Implements {@code bench overload}, which tests load shedding by sending state machines and
+ * sharded entities 2 and 10 times as many requests as they can handle. Timely replies must stay at
+ * or above 80 % of the capacity, rejected commands must not run, and latency must return to normal
+ * two seconds after the overload.
+ */
 @Command(
     name = "overload",
     description = {
@@ -39,7 +44,7 @@ public final class OverloadCommand implements Callable<Integer> {
   /** Latency is measured at this share of the capacity. */
   private static final double LIGHT = 0.1;
 
-  /** Latency is normal up to twice its earlier p90, and this much. */
+  /** Latency counts as normal up to twice the earlier p90 plus this margin. */
   private static final double JITTER_MS = 10;
 
   @Mixin private ClusterOptions cluster;

@@ -25,8 +25,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Makes a node run counters, as machines and as sharded entities. Their handlers are slow, so that
- * a caller on the same processors can offer ten times their capacity.
+ * An Akka extension that starts the counters for {@code bench overload} on each node, both as
+ * replicated state machines and as sharded entities. Their command handlers sleep on purpose, so
+ * that a client which shares the nodes' CPUs can still send ten times as many requests as they can
+ * handle.
  */
 public final class SlowCountersExtension extends AbstractExtensionId<Extension> {
   /** The system property with the time of a handler, in microseconds. */

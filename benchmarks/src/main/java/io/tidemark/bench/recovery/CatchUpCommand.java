@@ -25,7 +25,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** How fast a node gets back what its disk has lost. */
+/**
+ * Implements {@code bench catchup}, which measures how fast a follower that restarts with an empty
+ * disk copies its partitions from the leader, and how much that increases a producer's latency.
+ */
 @Command(
     name = "catchup",
     description = {
@@ -41,7 +44,7 @@ public final class CatchUpCommand implements Callable<Integer> {
   private static final double MB = 1e6;
   private static final double WRITTEN_MB_PER_SECOND = 5;
 
-  /** More than what a node writes about itself. */
+  /** More than a node writes at startup, so exceeding it shows that replication has begun. */
   private static final long COPYING_BYTES = 1 << 20;
 
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -120,7 +123,7 @@ public final class CatchUpCommand implements Callable<Integer> {
     return figures;
   }
 
-  /** Returns what it has written when it begins. */
+  /** Waits until the node has begun to copy records, and returns the bytes that it has written. */
   private static long awaitCopying(BenchCluster bench, int node) throws Exception {
     long until = System.nanoTime() + TIMEOUT.toNanos();
     long had = bench.countsOf(node, false).bytes();

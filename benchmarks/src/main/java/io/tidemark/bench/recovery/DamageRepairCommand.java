@@ -29,7 +29,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Whether a cluster repairs damaged files while it is written to and read. */
+/**
+ * Implements {@code bench damage}, which checks that nodes repair corrupted log files without
+ * clients noticing. While a producer and consumers run, it repeatedly flips a bit in a random
+ * replica's files, and measures how long the node takes to replace that log.
+ */
 @Command(
     name = "damage",
     description = {

@@ -23,7 +23,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** How long sharded entities are away when their node fails. */
+/**
+ * Implements {@code bench entities}, which measures how long sharded, persistent entities are
+ * unavailable when their node fails, with Tidemark's failover or with Akka's split-brain resolver.
+ * It also checks that no event is lost or duplicated, and that a failed node no longer replies once
+ * another node has taken over its entities.
+ */
 @Command(
     name = "entities",
     description = {

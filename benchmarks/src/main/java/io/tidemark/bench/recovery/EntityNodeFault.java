@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** How a node with entities fails, and comes back. */
+/**
+ * The ways in which the entity failover benchmark, {@code bench entities}, makes a node fail. Each
+ * constant can inject its fault and remove it again.
+ */
 enum EntityNodeFault {
   /** The process is killed. */
   KILL {
@@ -22,7 +25,7 @@ enum EntityNodeFault {
     }
   },
 
-  /** The node stops in order, as in a rolling restart. */
+  /** The node shuts down gracefully, as in a rolling restart. */
   STOP {
     @Override
     void injectFault(BenchCluster bench, Map<Integer, NodeFaults> faults, int node)
@@ -36,7 +39,7 @@ enum EntityNodeFault {
     }
   },
 
-  /** The node and the others cannot reach each other; this process and the store reach all. */
+  /** A network partition isolates the node from the other nodes, but not from the client. */
   CUT {
     @Override
     void injectFault(BenchCluster bench, Map<Integer, NodeFaults> faults, int node) {
@@ -74,12 +77,12 @@ enum EntityNodeFault {
     }
   };
 
-  /** One node fails at a time. */
+  /** When the node was suspended. One field is enough, because only one node fails at a time. */
   long struckAt;
 
   abstract void injectFault(BenchCluster bench, Map<Integer, NodeFaults> faults, int node)
       throws Exception;
 
-  /** The node can come back. */
+  /** Removes the fault, so that the node can rejoin the cluster. */
   abstract void end(BenchCluster bench, Map<Integer, NodeFaults> faults, int node) throws Exception;
 }

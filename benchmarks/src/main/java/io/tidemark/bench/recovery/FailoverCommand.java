@@ -27,7 +27,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** How long writes stand still when a node dies. */
+/**
+ * Implements {@code bench failover}, which measures how long writes to a topic are interrupted when
+ * the partition leader or the active controller is killed, and again when that node rejoins.
+ */
 @Command(
     name = "failover",
     description = {

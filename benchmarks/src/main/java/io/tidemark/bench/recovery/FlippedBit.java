@@ -13,7 +13,9 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /**
- * One damaged bit in a file of a replica, as a disk makes it: no error is reported.
+ * Simulates silent disk corruption for {@code bench damage} by flipping a random bit in a replica's
+ * files. It remembers the location, so that the benchmark can tell when the node has repaired the
+ * log.
  *
  * @param file a segment or a snapshot of the replica's log
  */
@@ -57,7 +59,7 @@ record FlippedBit(Path file, long position) {
     }
   }
 
-  /** Where the zeros begin that segments have behind their last entry. */
+  /** Returns the end of the file's data, ignoring the zeros that follow a segment's last entry. */
   private static long endOf(FileChannel channel) throws IOException {
     ByteBuffer chunk = ByteBuffer.allocate(CHUNK);
     for (long from = (channel.size() - 1) / CHUNK * CHUNK; from >= 0; from -= CHUNK) {

@@ -12,7 +12,11 @@ import java.util.Map;
 import java.util.UUID;
 import javax.net.ssl.SSLContext;
 
-/** Fresh secrets or certificates for a local cluster and its clients. With either, ACLs are on. */
+/**
+ * Generates throwaway secrets or TLS certificates for a benchmark or test cluster, together with
+ * the settings that its nodes and clients need. In both of these modes, ACLs are enforced, and
+ * there are two users: a superuser and a guest without permissions.
+ */
 public final class ClusterSecurity {
   /** A client that may do everything. */
   public static final String ADMIN = "admin";
@@ -53,7 +57,8 @@ public final class ClusterSecurity {
   /** Replaces all keys and certificates. Returns the serial number of the nodes' certificate. */
   public long issueCertificates() throws IOException, GeneralSecurityException {
     for (String client : List.of(ADMIN, GUEST)) {
-      // Artery takes a certificate for a node's if the two have any name in common.
+      // Use another address than the nodes, because Artery accepts a peer as a node if their
+      // certificates have any name in common.
       authority.issue(dir.resolve(client), "CN=" + client, "127.0.0.2");
     }
     return authority.issue(dir.resolve(NODE), "CN=" + NODE, "127.0.0.1");
@@ -68,7 +73,7 @@ public final class ClusterSecurity {
     return Acl.USER + (mode == Mode.TLS ? "CN=" : "") + client;
   }
 
-  /** The settings of a node; the elements of a list have numbers. */
+  /** Returns a node's settings. List elements have indexed keys, as in system properties. */
   public Map<String, String> ofNode() {
     Map<String, String> settings =
         new HashMap<>(

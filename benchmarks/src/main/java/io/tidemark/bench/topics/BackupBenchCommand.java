@@ -34,7 +34,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The speed of a restore and of a remote read, and how long a backup holds commits. */
+/**
+ * Implements {@code bench backup}, which measures how fast a backup is restored and how fast
+ * records are consumed from tiered storage, both relative to the object store's raw speed. It also
+ * measures how long commits pause while a consistent backup of many partitions is taken.
+ */
 @Command(
     name = "backup",
     description = {
@@ -140,7 +144,7 @@ public final class BackupBenchCommand implements Callable<Integer> {
     AckRecorder written = RecordWriter.backlog(bench, load, TIERED, backlog);
     finish(bench, adminOf(bench).take(shown(bench)));
     double before = store.readSpeed(topic);
-    // Leaders move their local start at the next check of the retention.
+    // Wait for the next retention check, after which leaders serve these records from the store.
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(3));
     AckRecorder read = new AckRecorder(load.partitions());
     BacklogReader reader =

@@ -18,7 +18,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import picocli.CommandLine.Option;
 
-/** The option {@code --store}, and a folder in that store which is removed at the end. */
+/**
+ * Provides a temporary folder for backup benchmarks, in the directory or S3 bucket that the option
+ * {@code --store} names, and removes it when the process exits. It also measures the store's raw
+ * read speed as a baseline.
+ */
 final class BenchObjectStore {
   /** One for each node. */
   private static final int READERS = BenchCluster.NODES;

@@ -28,7 +28,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The disk space of a compacted topic, and what a pass costs its producer. */
+/**
+ * Implements {@code bench compaction}, which checks that a compacted topic's disk usage stays
+ * bounded while a fixed set of keys is overwritten, and measures the producer's latency during and
+ * between compaction passes.
+ */
 @Command(
     name = "compaction",
     description = {
@@ -119,7 +123,7 @@ public final class CompactionCommand implements Callable<Integer> {
     return figures;
   }
 
-  /** The nodes decide by themselves when they run a pass. */
+  /** Measures the peak disk usage while compaction runs only on the nodes' own schedule. */
   private void measureDisk(
       BenchCluster bench, TopicDescription topic, AckRecorder tally, RunResults figures)
       throws InterruptedException {
@@ -149,7 +153,8 @@ public final class CompactionCommand implements Callable<Integer> {
   private void measurePasses(BenchCluster bench, AckRecorder tally, RunResults figures)
       throws Exception {
     bench.progress().report("requesting " + passes + " passes");
-    // After it, too little is replaced for a pass that the nodes start themselves.
+    // Compact once first, so that the nodes have no reason to start a pass of their own during the
+    // measurement.
     await(bench.client().admin().compact(TOPIC));
     Histogram between = tally.takeLatencies();
     between.reset();

@@ -30,7 +30,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** From a producer to a reader. */
+/**
+ * Implements {@code bench endtoend}, which measures the time from when a producer was due to send a
+ * record until a consumer receives it.
+ */
 @Command(
     name = "endtoend",
     description = {

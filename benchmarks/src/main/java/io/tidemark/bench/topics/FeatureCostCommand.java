@@ -29,8 +29,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * What a feature costs. The turns are short, so that a change in the machine's speed hits both
- * sides.
+ * Implements {@code bench cost}, which measures how much write throughput is lost by enabling
+ * backups, metrics, TLS or transactions. It alternates between short measurements with and without
+ * the feature, so that changes in the host's speed affect both equally.
  */
 @Command(
     name = "cost",
@@ -175,7 +176,10 @@ public final class FeatureCostCommand implements Callable<Integer> {
       this.commits = used.equals("transactions");
     }
 
-    /** At first it commits all the time, because Java compiles only code that runs often. */
+    /**
+     * Returns the commit interval. Early in the warmup it is minimal, so that the commit path runs
+     * often enough to be JIT-compiled.
+     */
     private long commitNanos(int pair) {
       return !commits ? 0 : isEarly(pair) ? 1 : COMMIT_NANOS;
     }

@@ -21,7 +21,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Measures the cost of an idle cluster. */
+/**
+ * Implements {@code bench idle}, which measures the CPU time and heap that nodes use while they
+ * host partitions but receive no requests. It can also compare the CPU time with that of a plain
+ * Akka cluster.
+ */
 @Command(
     name = "idle",
     description = {
@@ -68,7 +72,7 @@ public final class IdleClusterCommand implements Callable<Integer> {
     return againstPlain ? compare(bench) : measureIdle(bench, time, new RunResults());
   }
 
-  /** Both clusters run at the same time, so they meet the same machine. */
+  /** Runs both clusters at the same time, so that changes in the host's speed affect both. */
   private RunResults compare(BenchCluster bench) throws Exception {
     List<String> jvm = Stream.concat(JVM.stream(), cluster.nodeOptions().stream()).toList();
     RunResults figures = new RunResults();

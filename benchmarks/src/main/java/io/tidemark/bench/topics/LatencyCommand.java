@@ -23,7 +23,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** How long acknowledgements take at a rate that the cluster can take. */
+/**
+ * Implements {@code bench latency}, which writes records at a fixed rate and measures how long
+ * their acknowledgements take. Latency counts from each record's scheduled send time, so that a
+ * stall also counts for the records that it delays.
+ */
 @Command(
     name = "latency",
     description = {

@@ -33,7 +33,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Measures what many partitions cost: when they are idle, and when a node fails and returns. */
+/**
+ * Implements {@code bench scale}, which measures a cluster with up to 10,000 partitions: how long
+ * their creation takes, what they cost while idle, and how long the failover and restart of a node
+ * take. It fails if a record is lost or the controller fences a healthy node.
+ */
 @Command(
     name = "scale",
     description = {

@@ -12,7 +12,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A cluster's member without Tidemark, and with default settings. */
+/**
+ * Runs an Akka Cluster member with default settings and without Tidemark, as the baseline against
+ * which {@code bench idle --against-plain} compares an idle node's CPU time.
+ */
 public final class PlainAkkaNode {
   private static final String SETTINGS =
       """

@@ -26,7 +26,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** A backlog, as fast as one consumer reads it. */
+/**
+ * Implements {@code bench read}, which fills a topic and measures how fast one consumer reads it,
+ * with or without committing offsets.
+ */
 @Command(
     name = "read",
     description = {

@@ -16,7 +16,11 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Measures what an embedded node costs the remote messages of the application around it. */
+/**
+ * Implements {@code bench remoting}, which measures whether embedding Tidemark slows down an
+ * application's own remote actor messages. It alternately measures round trips in two Akka
+ * clusters, only one of which includes {@code tidemark-node.conf}.
+ */
 @Command(
     name = "remoting",
     description =

@@ -26,7 +26,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** As much as the cluster takes. */
+/**
+ * Implements {@code bench throughput}, which writes records to a replicated topic as fast as the
+ * cluster acknowledges them, and reports the throughput and the resource usage per record.
+ */
 @Command(
     name = "throughput",
     description = {

@@ -21,7 +21,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** One transaction after the other, each with a record for every partition. */
+/**
+ * Implements {@code bench transactions}, which measures the commit rate and latency of one producer
+ * whose transactions each write a record to every partition. With {@code --kills}, it also checks
+ * that transactions stay atomic when the transaction coordinator or a partition leader is killed.
+ */
 @Command(
     name = "transactions",
     description = {

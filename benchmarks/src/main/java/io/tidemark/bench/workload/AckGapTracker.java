@@ -2,7 +2,11 @@ package io.tidemark.bench.workload;
 
 import java.util.Arrays;
 
-/** For each partition, the longest time without an acknowledgement, in nanoseconds. Thread-safe. */
+/**
+ * Tracks the longest time for which any partition acknowledged no record. Under a steady load, that
+ * gap is the outage that a failover causes for a producer. Times are in nanoseconds. This class is
+ * thread-safe.
+ */
 public final class AckGapTracker {
   private final long[] last;
   private final long[] longest;
@@ -18,7 +22,7 @@ public final class AckGapTracker {
     last[partition] = now;
   }
 
-  /** Forgets what is over; a gap that is open now counts from its own beginning. */
+  /** Starts a new measurement. A gap that is still open keeps its original start time. */
   public synchronized void begin() {
     Arrays.fill(longest, 0);
   }
@@ -28,7 +32,7 @@ public final class AckGapTracker {
     return Math.max(Arrays.stream(longest).max().orElse(0), open(now));
   }
 
-  /** The longest that is still open. */
+  /** Returns the longest time that any partition has currently gone without an acknowledgement. */
   public synchronized long open(long now) {
     return now - Arrays.stream(last).min().orElse(now);
   }

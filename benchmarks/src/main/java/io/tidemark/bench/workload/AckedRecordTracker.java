@@ -10,7 +10,12 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import java.util.BitSet;
 
-/** Remembers which records were acknowledged, by number, and when there were gaps. */
+/**
+ * An {@link AckRecorder} for benchmarks that inject failures. It also remembers the numbers passed
+ * to {@link #acknowledged}, so that {@link #readBack} can compare them with the sequence numbers in
+ * the records' keys to find lost records. An {@link AckGapTracker} measures how long
+ * acknowledgements were interrupted.
+ */
 public final class AckedRecordTracker extends AckRecorder {
   private final BitSet numbers = new BitSet();
   private final AckGapTracker gaps;
@@ -64,7 +69,7 @@ public final class AckedRecordTracker extends AckRecorder {
     return again ? 1 : 0;
   }
 
-  /** How many of those acknowledged are not among the others. */
+  /** Returns the number of acknowledged records that were not read back. */
   long missing(BitSet seen) {
     synchronized (numbers) {
       BitSet missing = (BitSet) numbers.clone();

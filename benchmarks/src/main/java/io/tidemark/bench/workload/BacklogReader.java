@@ -23,11 +23,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 
-/** Reads a backlog from its first record to its last, each time with a new consumer. */
+/**
+ * Generates the load for read benchmarks. A background thread consumes a prefilled topic from
+ * beginning to end, and starts over with a new consumer until it is stopped.
+ */
 public final class BacklogReader {
 
   /**
-   * What is read.
+   * The prefilled topic.
    *
    * @param records in all partitions together
    */
@@ -74,7 +77,7 @@ public final class BacklogReader {
         readOnce("read-" + pass);
       }
     } catch (InterruptedException e) {
-      // It has read enough.
+      // The interrupt comes from stop().
       return;
     } catch (ExecutionException e) {
       tally.failed(e.getCause().toString());

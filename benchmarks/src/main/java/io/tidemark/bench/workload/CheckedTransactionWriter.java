@@ -22,8 +22,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Runs transactions whose records have their number as the key, and compares the topic with their
- * results.
+ * Runs one transaction after another for {@code bench transactions}, and remembers which were
+ * committed. Each transaction writes its sequence number as a record key to every partition. At the
+ * end, a {@code read_committed} reader must find each committed number exactly once per partition,
+ * and no other number.
  */
 public final class CheckedTransactionWriter {
   private static final RuntimeException ON_PURPOSE =

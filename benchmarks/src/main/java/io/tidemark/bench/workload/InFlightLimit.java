@@ -3,28 +3,32 @@ package io.tidemark.bench.workload;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
 
-/** How much may be on its way: producers refuse what is above their memory. */
+/**
+ * Limits the number of unacknowledged records of a benchmark's writer, because the producer rejects
+ * records when its buffer is full. It works like a semaphore with one acquiring thread, but avoids
+ * contention and wake-ups, which would distort the measurement.
+ */
 public final class InFlightLimit {
   private static final int LINE = 16;
   private static final int TAKEN = LINE;
   private static final int GIVEN = 3 * LINE;
 
-  /** Of the producer's own bookkeeping for each record. */
+  /** The estimated bytes of the producer's bookkeeping for each record. */
   private static final int OVERHEAD = 100;
 
-  /** Short beside the time that what is on its way takes, long beside what looking costs. */
+  /** The polling interval: too short for the buffer to drain, but long enough to cost little. */
   private static final long LOOK_NANOS = 1_000_000;
 
   private final long limit;
   private final int recordBytes;
 
   /**
-   * Taken and given, for ever, in cache lines of their own: who writes and who is answered are on
-   * different processors, and would wait for each other with each record.
+   * The total numbers of acquired and released permits. They lie in separate cache lines to avoid
+   * false sharing between the sending thread and the thread that handles acknowledgements.
    */
   private final AtomicLongArray counts = new AtomicLongArray(4 * LINE);
 
-  /** So many were given when somebody looked last. */
+  /** A cached count of released permits, which is refreshed only when the limit seems reached. */
   private volatile long given;
 
   public InFlightLimit(long bytes, int size) {
@@ -32,7 +36,7 @@ public final class InFlightLimit {
     this.limit = Math.max(1, bytes / recordBytes);
   }
 
-  /** Takes room for a record if there is some. */
+  /** Acquires a permit for one record, or returns false if none is available. */
   public boolean take() {
     long taken = counts.get(TAKEN);
     if (taken - given >= limit) {
@@ -45,7 +49,7 @@ public final class InFlightLimit {
     return true;
   }
 
-  /** Takes room for a record when there is some; looking again is cheaper than being woken. */
+  /** Waits for a permit. Polling is cheaper than being woken by each acknowledgement. */
   void await() throws InterruptedException {
     while (!take()) {
       LockSupport.parkNanos(LOOK_NANOS);

@@ -15,7 +15,10 @@ import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine.Option;
 
-/** Options of the load. */
+/**
+ * The command-line options of benchmarks that write to a topic: record size, partition count, acks,
+ * batch size and linger time. It also creates the corresponding producer settings.
+ */
 public final class LoadOptions {
   private static final int MAX_SIZE = 1_000_000;
   private static final int MAX_PARTITIONS = 1_000;
@@ -23,7 +26,7 @@ public final class LoadOptions {
   private static final Config DEFAULTS =
       ConfigFactory.defaultReference().getConfig(ProducerSettings.CONFIG_PATH);
 
-  /** What may be on its way, by our own account; the producer refuses only far above it. */
+  /** The limit for unacknowledged bytes. The producer's buffer is four times as large. */
   static final long MEMORY = 32L << 20;
 
   @Option(
@@ -72,7 +75,7 @@ public final class LoadOptions {
     this.size = size;
   }
 
-  /** Call it first. */
+  /** Validates and parses the options. Call this before using them. */
   public void check(ClusterOptions cluster) {
     cluster.require("--size", size, 1, MAX_SIZE);
     cluster.require("--partitions", partitions, 1, MAX_PARTITIONS);
@@ -93,7 +96,7 @@ public final class LoadOptions {
     return parsedAcks;
   }
 
-  /** With a producer of its own. */
+  /** Creates a new producer that writes to the topic without transactions. */
   public RecordWriter.Target target(TidemarkClient client, String topic) {
     return new RecordWriter.Target(Producer.create(settings(client)), topic, size, 0);
   }
@@ -116,7 +119,7 @@ public final class LoadOptions {
     return partitions;
   }
 
-  /** Room for one of so many writers. */
+  /** Creates the limit for one writer, given how many writers share the memory. */
   public InFlightLimit inFlightLimit(int writers) {
     return new InFlightLimit(MEMORY / writers, size);
   }

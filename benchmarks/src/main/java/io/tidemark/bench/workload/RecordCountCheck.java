@@ -10,11 +10,12 @@ import io.tidemark.common.Acks;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Whether the partitions have as many records as were acknowledged, by their offsets alone: what a
- * few seconds have written takes minutes to be read.
+ * The numbers of lost and duplicated records at the end of a benchmark. {@link #of} derives them by
+ * comparing each partition's end offset with its number of acknowledgements, because reading
+ * everything back would take too long.
  *
- * @param lost acknowledged, but not there
- * @param duplicates there, but not sent
+ * @param lost the number of acknowledged records that are missing
+ * @param duplicates the number of surplus records
  */
 public record RecordCountCheck(long lost, long duplicates) {
   private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -41,7 +42,7 @@ public record RecordCountCheck(long lost, long duplicates) {
     return new RecordCountCheck(lost, Math.max(0, duplicates - tally.failed()));
   }
 
-  /** Fewer acks promise less: missing records are then reported, and are no fault. */
+  /** Reports the counts. Lost or duplicated records fail the run only with {@code acks=all}. */
   public void addTo(RunResults figures, Acks acks, AckRecorder tally) {
     figures
         .add("failed", "failed", tally.failed(), 0)

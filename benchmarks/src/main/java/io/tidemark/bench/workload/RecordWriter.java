@@ -13,7 +13,11 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Writes numbered records to the partitions in turn, until it is stopped. */
+/**
+ * Generates the write load of topic benchmarks. A background thread sends records with random
+ * values to the partitions round-robin until it is stopped. A {@link SendSchedule} sets the pace,
+ * and an {@link AckRecorder} receives the results.
+ */
 public final class RecordWriter {
   private static final int RANDOM_BYTES = 1 << 20;
   private static final long SEED = 20_231_103;
@@ -39,11 +43,11 @@ public final class RecordWriter {
   }
 
   /**
-   * Where to, and what.
+   * Describes where and how the records are written.
    *
-   * @param producer is closed in the end
-   * @param size of the values, in bytes
-   * @param commitNanos how long each transaction is written to; 0 for no transactions
+   * @param producer is closed when the writer stops
+   * @param size the size of each value, in bytes
+   * @param commitNanos the interval between transaction commits, or 0 to use no transactions
    */
   public record Target(
       Producer<ByteBuffer, ByteBuffer> producer, String topic, int size, long commitNanos) {}
@@ -117,7 +121,7 @@ public final class RecordWriter {
   }
 
   private void send(long number, long since) {
-    // Another piece of the same random bytes each time: nothing is made, and nothing compresses.
+    // Use a different slice of one random array each time, to avoid generating data per record.
     int at = (int) (number * 61 % RANDOM_BYTES);
     ProducerRecord<ByteBuffer, ByteBuffer> record =
         new ProducerRecord<>(
@@ -149,7 +153,7 @@ public final class RecordWriter {
     return transaction;
   }
 
-  /** Made for each record, and kept until it is acknowledged: as small as can be. */
+  /** Has only one field, because an instance exists for every record in flight. */
   private final class AckCallback implements SendCallback {
     private final long since;
 

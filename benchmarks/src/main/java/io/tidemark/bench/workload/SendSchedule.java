@@ -3,10 +3,13 @@ package io.tidemark.bench.workload;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** When the records of one writer are sent. */
+/**
+ * Decides when a benchmark's writer sends each record: either as soon as the limit on
+ * unacknowledged records allows, to measure throughput, or at a fixed rate, to measure latency.
+ */
 public interface SendSchedule {
 
-  /** Not to be sent: there is no room for it. */
+  /** Means that the record must be dropped, because too many records are in flight. */
   long SKIPPED = Long.MIN_VALUE;
 
   /**
@@ -17,7 +20,7 @@ public interface SendSchedule {
    */
   long await(long number) throws InterruptedException;
 
-  /** As soon as there is room: a closed loop. */
+  /** Sends each record as soon as the in-flight limit allows (a closed loop). */
   static SendSchedule closedLoop(InFlightLimit inFlight) {
     return number -> {
       inFlight.await();
@@ -26,8 +29,8 @@ public interface SendSchedule {
   }
 
   /**
-   * At its own time, whatever became of those before it: an open loop. What is sent late because
-   * others were slow has waited since its own time.
+   * Sends at a fixed rate, regardless of acknowledgements (an open loop). Latency counts from the
+   * scheduled time even if a record is sent late, which avoids coordinated omission.
    */
   static SendSchedule atRate(InFlightLimit inFlight, double perSecond, long start) {
     return number -> {

@@ -11,8 +11,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * A piece that is measured by itself; JMH's annotations are inherited. Those that look into a
- * package of the product lie in that package.
+ * The base class of all microbenchmarks, which inherit their JMH settings from its annotations. Run
+ * them with {@code benchmarks/run micro}.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)

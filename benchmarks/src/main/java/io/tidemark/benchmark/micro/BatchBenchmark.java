@@ -13,7 +13,10 @@ import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.infra.Blackhole;
 
-/** A batch of 100 records: at its producer, before its leader takes it, and at its consumer. */
+/**
+ * A microbenchmark of the work on a batch of 100 records: building it in the producer, validating
+ * it on the leader, and decoding it in the consumer.
+ */
 public class BatchBenchmark extends MicroBenchmark {
   private static final int MAX_BATCH_BYTES = 1 << 20;
 
@@ -31,7 +34,7 @@ public class BatchBenchmark extends MicroBenchmark {
     stored = ParsedBatches.stampBuffer(produced, 1_000, 1);
   }
 
-  /** With room for an eighth more than the batch before had, as producers begin one. */
+  /** Like the producer, starts with a buffer that is an eighth larger than the previous batch. */
   @Benchmark
   public ByteBuffer buildAsProducer() {
     int room = produced.remaining() + produced.remaining() / 8;

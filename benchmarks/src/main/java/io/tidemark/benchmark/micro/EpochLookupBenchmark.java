@@ -9,7 +9,11 @@ import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Setup;
 
-/** Where an epoch ends: of the latest each fetch asks, of an older one who may have diverged. */
+/**
+ * A microbenchmark of looking up a leader epoch's end offset, which a leader does to detect that a
+ * follower's log has diverged. It covers the latest epoch, which ordinary fetches name, and an
+ * older epoch, as after a leader change.
+ */
 public class EpochLookupBenchmark extends MicroBenchmark {
   @Param({"1", "20", "1000"})
   public int epochs;

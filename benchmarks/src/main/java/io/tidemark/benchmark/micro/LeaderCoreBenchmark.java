@@ -33,8 +33,9 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.TearDown;
 
 /**
- * Steps of a leader's core. A core whose log, or whose batches, are used up is created again: once
- * in many steps, and its memory stays bounded.
+ * A microbenchmark of how a partition leader handles a produce request and a follower's fetch. It
+ * calls the replication logic, {@link ReplicaCore}, directly, without actors or I/O. The leader is
+ * recreated whenever the prepared records run out, which is rare and keeps memory usage bounded.
  */
 public class LeaderCoreBenchmark extends MicroBenchmark {
   private static final PartitionId PARTITION = new PartitionId(new UUID(1, 2), 0);
@@ -79,7 +80,7 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
 
   private void lead() {
     core = leader(longLog, FOLLOWERS);
-    // It waits for more, and has acknowledged everything: the other one decides.
+    // This follower has the whole log, so the measured follower determines the high watermark.
     core.on(new Asked(0, fetch(OTHER, LONG_LOG), false, 0), NOW);
     fetched = 0;
   }
@@ -104,7 +105,7 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
     return leader;
   }
 
-  /** Applies what is to be written. Returns what the core says to that. */
+  /** Completes the requested log write in memory, and returns the resulting effects. */
   private static List<ReplicaEffect> persist(ReplicaCore leader, List<ReplicaEffect> effects) {
     for (ReplicaEffect effect : effects) {
       if (effect instanceof ReplicaEffect.Persist persist) {
@@ -132,7 +133,7 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
         "");
   }
 
-  /** It acknowledges one more record, which commits it, and asks for what follows. */
+  /** Handles a follower's fetch that advances the high watermark by one record. */
   @Benchmark
   public List<ReplicaEffect> fetchThatCommits() {
     if (fetched == LONG_LOG - 1) {
@@ -143,8 +144,8 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
   }
 
   /**
-   * An idempotent producer's batch of 100 records of 100 B: checked, stamped, written (which takes
-   * no time here), committed as there are no followers, and answered.
+   * Validates, appends, commits and acknowledges an idempotent producer's batch of 100 records of
+   * 100 bytes. There are no followers, and nothing is written to disk.
    */
   @Benchmark
   public List<ReplicaEffect> produce() {

@@ -8,7 +8,10 @@ import java.nio.ByteBuffer;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Setup;
 
-/** The event of 64 KiB of batches, into the journal's buffer and back. */
+/**
+ * A microbenchmark of serializing and deserializing the journal event with which a replica appends
+ * 64 KiB of record batches to its log.
+ */
 public class LogEventBenchmark extends MicroBenchmark {
   private final LogSerializer serializer = new LogSerializer(null);
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(128 * 1024);

@@ -5,9 +5,12 @@ import io.tidemark.internal.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** The batches that pieces are measured with: values only, not compressed. */
+/**
+ * Builds the uncompressed record batches, without keys or headers, that microbenchmarks use as
+ * input.
+ */
 public final class SampleBatches {
-  /** In a batch, where no other number is given. */
+  /** The default number of records in a batch. */
   public static final int RECORDS = 100;
 
   private static final long TIMESTAMP = 1_700_000_000_000L;

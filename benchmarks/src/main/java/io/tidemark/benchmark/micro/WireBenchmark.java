@@ -20,7 +20,10 @@ import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** A follower's fetch and its answer of 64 KiB, into the actor system's transport and back. */
+/**
+ * A microbenchmark of serializing and deserializing a follower's fetch request and a 64 KiB fetch
+ * response for Akka's remote transport.
+ */
 public class WireBenchmark extends MicroBenchmark {
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(128 * 1024);
   private ActorSystem system;

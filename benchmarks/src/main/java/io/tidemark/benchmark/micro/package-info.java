@@ -1,5 +1,6 @@
 /**
- * JMH benchmarks of single pieces of the data path. A benchmark that needs package-private code is
- * in the package of that code, in this module. Start with {@code BatchBenchmark}.
+ * JMH microbenchmarks of individual steps in producing, replicating and consuming records. Run them
+ * with {@code benchmarks/run micro}. Those that need package-private access are also in this
+ * module, but in the package of the code that they measure.
  */
 package io.tidemark.benchmark.micro;

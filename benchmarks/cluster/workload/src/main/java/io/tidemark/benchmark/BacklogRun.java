@@ -7,7 +7,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 
-/** One run of the read workload against a running cluster. */
+/**
+ * Measures the read throughput of a system with which Tidemark is compared, currently Kafka. {@link
+ * #prepare} fills a topic once, and each call of {@link #measure} lets one consumer read that topic
+ * repeatedly for a fixed time.
+ */
 final class BacklogRun {
   private static final int WRITE_SECONDS = 300;
 

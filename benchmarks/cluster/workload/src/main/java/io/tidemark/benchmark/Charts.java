@@ -16,8 +16,9 @@ import java.util.function.DoubleUnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Draws the charts of the documentation from the files in benchmarks/results. It draws every result
- * that it finds there, and compares only runs of the same file.
+ * Implements {@code benchmarks/run charts}, which draws the documentation's SVG performance charts
+ * from the results in {@code benchmarks/results}. Runs are compared only within one file, because
+ * different files may come from different hosts or builds.
  */
 public final class Charts {
   private static final List<String> PEERS =
@@ -141,7 +142,7 @@ public final class Charts {
     return svg.document(y + MARGIN);
   }
 
-  /** The median ends at {@code left}, and the range follows. */
+  /** Prints the median right-aligned at the x coordinate {@code left}, followed by the range. */
   private static void figures(Svg svg, int left, int y, Spread spread, int digits) {
     svg.text(left, y, "heading end", number(spread.median(), digits));
     svg.text(

@@ -23,8 +23,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Measures Tidemark and others in turns, by default each run with new processes and a new
- * directory.
+ * Implements {@code benchmarks/run cluster}, which compares a three-node Tidemark cluster with
+ * Kafka, SOFAJRaft or etcd under the same workload. Each compared system, called a contestant, is
+ * driven by a child process that prints its results as JSON.
+ *
+ * <p>Because a host's speed varies over time, the benchmark runs in rounds, and measures every
+ * contestant once per round. Each run starts new processes with empty directories, unless {@code
+ * --turns} keeps the clusters running.
  */
 @Command(
     name = "cluster",
@@ -71,7 +76,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
       description = "A file to append a line of JSON for each run to; default: ${DEFAULT-VALUE}")
   private Path results = home().resolve("benchmarks/target/results.jsonl");
 
-  /** By their commands. */
+  /** The running child processes, by their command lines. */
   private final Map<List<String>, ContestantProcess> running = new HashMap<>();
 
   public static void main(String[] args) {
@@ -131,7 +136,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
     }
     for (int run = 1; run <= runs; run++) {
       for (String contestant : contestants) {
-        // In turns, each run gets the pages that the run before has just freed.
+        // With --turns, each run already reuses the pages that the previous run has freed.
         if (plan.workload == Plan.Workload.THROUGHPUT && !plan.turns) {
           memory.fill();
         }
@@ -199,7 +204,10 @@ public final class ClusterBenchmark implements Callable<Integer> {
     return plan.turns ? measurement.with("compilerPercent", used.compilerPercent()) : measurement;
   }
 
-  /** Of the loopback address, which netem can delay. A connection opens in one round trip. */
+  /**
+   * Measures the round-trip time of the loopback interface, which netem may delay. Opening a TCP
+   * connection takes one round trip.
+   */
   private static long roundTripMs() throws IOException {
     long least = Long.MAX_VALUE;
     try (ServerSocket server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
@@ -263,7 +271,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
     command.add("--batch=" + Plan.BATCH_BYTES);
     if (plan.workload == Plan.Workload.LATENCY) {
       command.add("--rate=" + plan.rate);
-      // As the others: each record is a request.
+      // Like the other contestants, send each record without waiting for a batch.
       command.add("--linger=0");
     } else if (plan.workload == Plan.Workload.READ) {
       command.add("--backlog=" + plan.backlog);

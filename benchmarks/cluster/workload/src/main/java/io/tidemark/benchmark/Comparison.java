@@ -11,17 +11,21 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * One figure of several contestants, which ran in turns with the same setup.
+ * The data for one panel of a performance chart: the values of one metric, such as records per
+ * second, for Tidemark and the other systems that were measured with the same parameters.
  *
- * @param chart the name of the chart that shows it
- * @param values by contestant, in the order of the rounds
+ * @param chart the name of the chart that contains the panel
+ * @param values for each system, the results of its runs in chronological order
  */
 record Comparison(String chart, String title, String unit, Map<String, List<Double>> values) {
   static final String TIDEMARK = "Tidemark";
 
   private static final String LATENCY_UNIT = "ms";
 
-  /** Of the lines of one file: those of {@link ClusterBenchmark}, or of benchmarks/journals/run. */
+  /**
+   * Groups the lines of one result file, from {@link ClusterBenchmark} or {@code
+   * benchmarks/journals/run}.
+   */
   static List<Comparison> allOf(List<Measurement> lines) {
     if (lines.stream().allMatch(it -> it.fields().containsKey("journal"))) {
       return List.of(

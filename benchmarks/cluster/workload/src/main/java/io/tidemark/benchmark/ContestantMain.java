@@ -9,8 +9,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /**
- * Starts a contestant's nodes, and prints a measurement as a line of JSON. With turns, it prints
- * one for each line of standard input.
+ * The shared main program for benchmarking a system with which Tidemark is compared (Kafka,
+ * SOFAJRaft or etcd). It starts the system's nodes, runs the workload, and prints the result as a
+ * line of JSON for {@link ClusterBenchmark}. With {@code --turns}, it keeps the nodes running and
+ * measures once for each line on standard input.
  */
 @Command(mixinStandardHelpOptions = true)
 public final class ContestantMain implements Callable<Integer> {
@@ -24,7 +26,7 @@ public final class ContestantMain implements Callable<Integer> {
     this.starter = starter;
   }
 
-  /** Does not return. */
+  /** Runs the benchmark, and then exits the JVM. */
   public static void run(String contestant, Peer.Starter starter, String[] args) {
     CommandLine command = new CommandLine(new ContestantMain(contestant, starter));
     System.exit(

@@ -5,7 +5,11 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A contestant's client. It starts and ends its own nodes. */
+/**
+ * Controls the child process that benchmarks one system, such as Tidemark or Kafka, for {@link
+ * ClusterBenchmark}. The child starts and stops its own cluster, generates the load, and prints
+ * each result as a line of JSON.
+ */
 final class ContestantProcess {
   /** The CPU time of a compiler thread that has exited could not be counted. */
   private static final String KEEP_COMPILER_THREADS = "-XX:-UseDynamicNumberOfCompilerThreads";
@@ -19,7 +23,7 @@ final class ContestantProcess {
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
     // Java's launcher reads it, in the client and in the nodes that the client starts.
     builder.environment().put("JDK_JAVA_OPTIONS", jvmOptions + " " + KEEP_COMPILER_THREADS);
-    // The others have none either.
+    // For fairness, because the other systems have no class data sharing archive either.
     builder.environment().put("TIDEMARK_CLASS_ARCHIVE", "off");
     this.command = command;
     this.process = builder.start();
@@ -54,7 +58,7 @@ final class ContestantProcess {
     }
   }
 
-  /** The client ends its nodes on a signal. What is left after a while is killed. */
+  /** Lets the child stop its nodes on SIGTERM, and kills whatever remains after 15 seconds. */
   private void destroy() {
     List<ProcessHandle> nodes = process.descendants().toList();
     process.destroy();

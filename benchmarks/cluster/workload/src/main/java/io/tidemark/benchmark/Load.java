@@ -11,7 +11,12 @@ import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
-/** One run of a workload against a running cluster: one sender, all partitions in turns. */
+/**
+ * Generates the load for one benchmark run against Kafka, SOFAJRaft or etcd, and measures
+ * throughput, latency and CPU time. One thread sends requests to the partitions round-robin, either
+ * as fast as possible or at a fixed rate. Afterwards, the number of stored records is compared with
+ * the number acknowledged.
+ */
 final class Load {
   private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final Duration ANSWER_TIME = Duration.ofSeconds(30);
@@ -19,7 +24,7 @@ final class Load {
   private final Plan plan;
   private final Peer peer;
   private final byte[] request;
-  // Nanoseconds: what is measured lies from the one to before the other.
+  // Values of System.nanoTime. The measurement includes "from" and excludes "to".
   private final long began = System.nanoTime();
   private final long from;
   private final long to;
@@ -62,7 +67,7 @@ final class Load {
         contestant, plan, records, load.latencies, cpu.toNanos() / 1e9, Math.max(0, lost));
   }
 
-  /** The same with the callers in the nodes' processes. */
+  /** Like {@link #run}, but the load is generated inside the nodes' processes. */
   static Measurement runOnNodes(String contestant, Plan plan, Peer peer, Nodes nodes)
       throws Exception {
     long storedBefore = peer.stored();
@@ -148,7 +153,7 @@ final class Load {
     }
   }
 
-  /** What this process has computed since it started. */
+  /** Returns the CPU time that this process has used since it started. */
   static long cpuNanos() {
     return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean())
         .getProcessCpuTime();

@@ -10,10 +10,11 @@ import java.util.stream.Collectors;
 import org.HdrHistogram.Histogram;
 
 /**
- * One run's result: a flat JSON object in one line. Tidemark's own bench command prints the same
- * names.
+ * The parameters and results of one benchmark run, which are exchanged and stored as a flat JSON
+ * object on one line. The field names match those of {@code bin/tidemark bench}, so that the
+ * results of Tidemark and other systems can be compared.
  *
- * @param fields by name; texts and numbers
+ * @param fields strings and numbers, by field name
  */
 record Measurement(Map<String, Object> fields) {
   private static final Pattern FIELD =
@@ -51,7 +52,7 @@ record Measurement(Map<String, Object> fields) {
     return new Measurement(fields);
   }
 
-  /** Of the read workload, with the processor time of the client and of the nodes. */
+  /** Creates the result of a read benchmark, given the CPU time of the client and of the nodes. */
   static Measurement ofReading(
       String contestant, Plan plan, long records, Duration client, Duration nodes) {
     Map<String, Object> fields = new LinkedHashMap<>();
@@ -85,7 +86,7 @@ record Measurement(Map<String, Object> fields) {
     return new Measurement(fields);
   }
 
-  /** Of another's line, which does not say so itself. */
+  /** Returns a copy in which one field is added or replaced. */
   Measurement with(String name, Object value) {
     Map<String, Object> all = new LinkedHashMap<>(fields);
     all.put(name, value);

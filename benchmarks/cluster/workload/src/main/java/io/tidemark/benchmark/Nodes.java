@@ -18,8 +18,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The processes of a cluster and their directory. They end with this object, with this process on a
- * signal, and by {@link #endWithParent} when this process is killed.
+ * Manages the three server processes and the temporary directory of a system with which Tidemark is
+ * compared.
+ *
+ * <p>No server may outlive the benchmark. The servers are killed when this object is closed or the
+ * JVM shuts down. In case the benchmark itself is killed, Java servers also call {@link
+ * #endWithParent}.
  */
 public final class Nodes implements AutoCloseable {
   /** How many nodes a cluster has. */
@@ -34,7 +38,7 @@ public final class Nodes implements AutoCloseable {
   private final List<ProcessBuilder> launches = new ArrayList<>();
   private final List<Process> processes = new ArrayList<>();
 
-  /** For a plan with callers on the nodes. Each node connects to its port. */
+  /** Controls the load generators inside the nodes, for workloads that use them. */
   public final RemoteCallers callers = new RemoteCallers();
 
   Nodes(Path parent) throws IOException {
@@ -43,14 +47,14 @@ public final class Nodes implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(new Thread(this::close));
   }
 
-  /** Of node 0 to {@link #COUNT} - 1, for its files; exists. */
+  /** Returns a node's directory, and creates it if necessary. Nodes are numbered from 0. */
   public Path directory(int node) throws IOException {
     return Files.createDirectories(directory.resolve("node-" + node));
   }
 
   /**
-   * Ports of the loopback address that are free now, from below the range that systems take the
-   * ports of outgoing connections from: such a connection could take one before its node does.
+   * Returns loopback ports that are currently free. They lie below the ephemeral port range,
+   * because an outgoing connection could otherwise take a port before the node binds it.
    */
   public static List<Integer> freePorts(int count) throws IOException {
     List<ServerSocket> sockets = new ArrayList<>();
@@ -60,7 +64,7 @@ public final class Nodes implements AutoCloseable {
         try {
           sockets.add(new ServerSocket(port, 1, InetAddress.getLoopbackAddress()));
         } catch (BindException e) {
-          // Somebody listens there: another one is tried.
+          // The port is in use, so try another.
           continue;
         }
       }
@@ -113,7 +117,7 @@ public final class Nodes implements AutoCloseable {
     return directory.resolve("node-" + node + ".out");
   }
 
-  /** To be called in a node: its standard input ends when the process that started it does. */
+  /** Makes the calling node halt when its parent exits, which closes the node's standard input. */
   public static void endWithParent() {
     Thread thread =
         new Thread(
@@ -121,7 +125,7 @@ public final class Nodes implements AutoCloseable {
               try {
                 while (System.in.read() >= 0) {}
               } catch (IOException e) {
-                // The same end.
+                // A broken pipe also means that the parent has exited.
               }
               Runtime.getRuntime().halt(1);
             },
@@ -130,7 +134,7 @@ public final class Nodes implements AutoCloseable {
     thread.start();
   }
 
-  /** Waits for a condition, which is a failure while it throws; at most a minute. */
+  /** Waits up to a minute for a condition. An exception from the condition counts as false. */
   public void await(String what, Callable<Boolean> condition) throws Exception {
     long deadline = System.nanoTime() + START_TIME.toNanos();
     Exception last = null;
@@ -156,7 +160,7 @@ public final class Nodes implements AutoCloseable {
     }
   }
 
-  /** What all nodes have computed since they started. */
+  /** Returns the CPU time that all nodes have used since they started. */
   Duration cpu() {
     return processes.stream()
         .map(it -> it.info().totalCpuDuration().orElseThrow())

@@ -2,7 +2,10 @@ package io.tidemark.benchmark;
 
 import java.util.function.Consumer;
 
-/** A running cluster, as its client sees it. */
+/**
+ * The client of a system with which Tidemark is compared. Kafka, SOFAJRaft and etcd each implement
+ * this interface, so that the same load generator can benchmark all of them.
+ */
 public interface Peer extends AutoCloseable {
   /** Starts a cluster on the nodes' processes, and returns when every partition has a leader. */
   interface Starter {
@@ -35,13 +38,13 @@ public interface Peer extends AutoCloseable {
     throw new UnsupportedOperationException("no restart for this contestant");
   }
 
-  /** Frees the disks between two turns, if the contestant can. */
+  /** Frees disk space between two runs on the same cluster, if the system supports that. */
   default void deleteRecords(Nodes nodes) throws Exception {}
 
   /** How many records the cluster has, asked of the partitions' leaders. */
   long stored() throws Exception;
 
-  /** Disconnects; the nodes end by themselves. */
+  /** Closes the client. {@link Nodes} stops the servers. */
   @Override
   void close();
 }

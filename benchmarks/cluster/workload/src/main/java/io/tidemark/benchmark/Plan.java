@@ -6,13 +6,17 @@ import java.util.Locale;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** What is measured: the same options for every contestant. */
+/**
+ * The command-line options that describe the workload of {@code benchmarks/run cluster}, such as
+ * the record size, flush policy and duration. Tidemark and every system with which it is compared
+ * get the same values.
+ */
 public final class Plan {
-  /** What is done with the records. */
+  /** The kind of load that the benchmark generates. */
   public enum Workload {
-    /** As many as the cluster takes. */
+    /** Writes records as fast as the cluster accepts them. */
     THROUGHPUT,
-    /** At a fixed rate, however slow the answers are; measured from when each was due. */
+    /** Writes records at a fixed rate. Latency counts from each record's scheduled send time. */
     LATENCY,
     /** A backlog is written, and one consumer reads it again and again. */
     READ,
@@ -54,7 +58,7 @@ public final class Plan {
     }
   }
 
-  /** What an acknowledged record has survived on each replica that counts. */
+  /** How durable a record is on the replicas when it is acknowledged. */
   public enum Flush {
     /** It is in the operating system's cache. */
     OS("os"),
@@ -77,10 +81,10 @@ public final class Plan {
 
   private static final int REQUEST_BYTES = 64 << 10;
 
-  /** Of contestants whose producer gathers: what both are quickest with, of 64, 128 and 256 KiB. */
+  /** The producers' batch size. Of 64, 128 and 256 KiB, this was fastest for Kafka and Tidemark. */
   public static final int BATCH_BYTES = 256 << 10;
 
-  /** Counters, or keys of the map. The calls use them in turns. */
+  /** The number of counters or map keys, which the requests use round-robin. */
   public static final int KEYS = 1_000;
 
   @Parameters(index = "0", description = "${COMPLETION-CANDIDATES}")
@@ -148,14 +152,14 @@ public final class Plan {
       Path.of(System.getProperty("benchmark.home", "."), "benchmarks", "target", "cluster");
 
   /**
-   * Records in one request to a contestant whose client does not gather records by itself: 64 KiB
-   * of them, and each alone where latency is measured.
+   * Returns the number of records per request for a client that does no batching itself: 64 KiB of
+   * records, or a single record when latency is measured.
    */
   public int recordsInRequest() {
     return workload == Workload.LATENCY ? 1 : Math.max(1, REQUEST_BYTES / size);
   }
 
-  /** Of the read workload, in all partitions together. */
+  /** Returns how many records the read workload writes first, in all partitions together. */
   int backlogRecords() {
     return (int) Math.max(1, ((long) backlog << 20) / size);
   }
@@ -193,7 +197,7 @@ public final class Plan {
     }
   }
 
-  /** As a command line, without what is set for one contestant. */
+  /** Returns the options for a child process, except those that differ between the systems. */
   public List<String> arguments() {
     return List.of(
         workload.toString(),

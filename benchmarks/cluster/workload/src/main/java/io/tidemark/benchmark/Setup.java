@@ -1,9 +1,10 @@
 package io.tidemark.benchmark;
 
 /**
- * What was measured alike, and is compared.
+ * The parameters that two benchmark runs must have in common to be comparable. Tables and charts
+ * group results by this key.
  *
- * @param rate records a second for latency, and calls in flight for a state machine
+ * @param rate records per second for the latency workload, or requests in flight for state machines
  */
 record Setup(
     String workload,

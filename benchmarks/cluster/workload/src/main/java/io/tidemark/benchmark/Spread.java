@@ -3,7 +3,7 @@ package io.tidemark.benchmark;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** The median and the range of one figure in several runs. */
+/** The median, minimum and maximum of one metric over several benchmark runs. */
 record Spread(double median, double least, double most) {
   /** Needs at least one value. */
   static Spread of(List<Double> values) {
@@ -14,8 +14,8 @@ record Spread(double median, double least, double most) {
   }
 
   /**
-   * Round by round, since the machine may be twice as fast in one as in the next. As many rounds as
-   * both have.
+   * Divides two systems' results round by round, because the host's speed can change between
+   * rounds. Rounds for which only one system has a result are ignored.
    */
   static List<Double> ratios(List<Double> of, List<Double> to) {
     return IntStream.range(0, Math.min(of.size(), to.size()))

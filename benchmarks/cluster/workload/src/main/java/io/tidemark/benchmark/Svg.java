@@ -2,7 +2,10 @@ package io.tidemark.benchmark;
 
 import java.util.Locale;
 
-/** A picture on a white ground, so that it is readable on dark pages, too. Units are pixels. */
+/**
+ * Builds the SVG image of a performance chart from text, lines and bars. Coordinates are in pixels.
+ * The background is white, so that the chart is also readable on dark pages.
+ */
 final class Svg {
   static final int WIDTH = 820;
 

@@ -10,8 +10,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Medians of measurements, least and most beside them, as Markdown. Contestants ran in turns: the
- * n-th run of each was in the same round.
+ * Formats benchmark results as Markdown tables, with the median and range of each metric and the
+ * ratio between Tidemark and the other systems. Ratios pair the n-th runs of two systems, because
+ * those ran in the same round and thus under similar conditions.
  */
 public final class Table {
   private static final String TIDEMARK = "tidemark";
@@ -22,7 +23,7 @@ public final class Table {
 
   private Table() {}
 
-  /** Of a file of measurements, to standard output. */
+  /** Prints the tables for the result file that the only argument names. */
   public static void main(String[] args) throws Exception {
     if (args.length != 1) {
       System.err.println("usage: benchmarks/run table RESULTS");

@@ -12,10 +12,12 @@ import java.nio.file.StandardOpenOption;
 import java.util.stream.IntStream;
 
 /**
- * Makes the machine's memory look as it does after a day of work: full of its page cache, whose
- * oldest pages are what writers get. A virtual machine that has just deleted the last run's files
- * has memory that its host must give again page by page, which costs several times what writing
- * into it does; with that, it is the host that is measured.
+ * Fills the host's free memory with page cache before a throughput benchmark, as on a server that
+ * has been running for a while.
+ *
+ * <p>A virtual machine may have to obtain free memory from its hypervisor page by page, which costs
+ * several times as much as writing to that memory and would dominate the result. After this class
+ * has read a sparse file as large as the memory, writes reuse cached pages instead.
  */
 final class UsedMemory {
   private static final int READERS = 2;
@@ -25,11 +27,11 @@ final class UsedMemory {
   private final long bytes;
 
   /**
-   * @param holes a file that takes no space, as large as the memory
+   * @param holes where to create the sparse file, which takes no disk space
    */
   UsedMemory(Path holes) throws IOException {
     this.holes = holes;
-    // All of it: the processes get pages of the cache, too. What stayed free would be handed out again.
+    // Fill all memory, because the kernel would hand out any remaining free pages first.
     this.bytes =
         ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getTotalMemorySize();
     try (RandomAccessFile file = new RandomAccessFile(holes.toFile(), "rw")) {
@@ -37,7 +39,7 @@ final class UsedMemory {
     }
   }
 
-  /** Reads the file through; of no use to it, but the cache has its pages then. */
+  /** Reads the whole sparse file, only to bring its pages into the page cache. */
   void fill() {
     long each = bytes / READERS;
     IntStream.range(0, READERS).parallel().forEach(it -> read(it * each, (it + 1) * each));

@@ -4,12 +4,13 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * One fault of an {@link FaultEpisode}.
+ * Describes one fault that the chaos test injects: its kind, the affected node, and when it starts
+ * and ends.
  *
- * @param peer the other end of a link, which gets nothing from the node; otherwise unused
- * @param amountMs the delay of a flush or a look-up, or the jump of the clock; otherwise unused
- * @param startMs from the start of the episode
- * @param endMs the same
+ * @param peer for a network partition, the node that no longer receives data from {@code node}
+ * @param amountMs the delay of a flush or DNS lookup, or the size of a clock jump
+ * @param startMs when the fault begins, relative to the start of its {@link FaultEpisode}
+ * @param endMs when the fault is removed, relative to the same start
  */
 public record ChaosFault(
     FaultKind kind, int node, int peer, long amountMs, long startMs, long endMs) {

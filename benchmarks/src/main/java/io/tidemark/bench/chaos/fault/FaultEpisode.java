@@ -5,16 +5,20 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Faults that hit a healthy cluster together. The cluster recovers before the next episode. */
+/**
+ * One step of the chaos test: up to two overlapping faults that are injected into a healthy
+ * cluster. The test waits for the cluster to recover before the next episode, so that an outage can
+ * be attributed to these faults.
+ */
 public record FaultEpisode(List<ChaosFault> faults) {
-  /** Returns whether a majority stays healthy. A cut link counts for its first node. */
+  /** Returns whether at most one node is faulty. A network partition counts for its first node. */
   public boolean hasOneSickNode() {
     return faults.stream().map(ChaosFault::node).distinct().count() <= 1;
   }
 
   /**
-   * Returns how many of the nodes that ended had no reason to. A cut link is a reason for one of
-   * its two ends, not for both.
+   * Returns how many of the given nodes shut down without a fault that justifies it. A network
+   * partition between two nodes justifies the shutdown of one of them, but not of both.
    */
   public int healthyAmong(Set<Integer> ended) {
     Set<Integer> rest = new HashSet<>(ended);

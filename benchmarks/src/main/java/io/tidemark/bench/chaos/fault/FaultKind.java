@@ -2,7 +2,10 @@ package io.tidemark.bench.chaos.fault;
 
 import java.util.Locale;
 
-/** The faults of {@code bench chaos}. */
+/**
+ * The kinds of fault that the chaos test can inject into a node. {@code CUT} is a network partition
+ * between two nodes. {@code docs/internals/chaos.md} describes each kind.
+ */
 public enum FaultKind {
   KILL(Part.PROCESS),
   RESTART(Part.PROCESS),
@@ -16,7 +19,9 @@ public enum FaultKind {
   BLOCKED_DISPATCHER(Part.DISPATCHER),
   CLOCK_JUMP(Part.CLOCK);
 
-  /** One part of a node has one fault at a time. */
+  /**
+   * The component that a fault affects. Each component of a node has at most one fault at a time.
+   */
   public enum Part {
     PROCESS,
     LINK,
@@ -36,7 +41,7 @@ public enum FaultKind {
     return part;
   }
 
-  /** Returns whether other nodes may have to take its work over. If not, it counts as healthy. */
+  /** Returns whether the node may shut down under this fault without failing the test. */
   boolean mayEndItsNode() {
     return part == Part.PROCESS || part == Part.LINK || part == Part.DISK;
   }

@@ -5,8 +5,12 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The episodes of a seed. Every kind of fault comes once before any comes again, so that a short
- * run has many kinds. Every third episode has a second fault, which lies within the first.
+ * Derives the chaos test's sequence of faults from a random seed, so that a failed run can be
+ * repeated. Each step, called an episode, has one main fault. Every kind is used once as the main
+ * fault before any is repeated, so that even a short run covers many kinds.
+ *
+ * <p>Every third episode adds a second fault while the first is active, unless both would affect
+ * the same component of the same node.
  */
 public final class FaultSchedule {
   private static final int TOGETHER_EVERY = 3;
@@ -46,7 +50,10 @@ public final class FaultSchedule {
     return new FaultEpisode(collides ? List.of(first) : List.of(first, second));
   }
 
-  /** Some end near the session's time-out, most outlast it, and a few outlast all time-outs. */
+  /**
+   * Some faults end near the broker session timeout, most outlast it, and a few outlast all
+   * timeouts.
+   */
   private long durationMs() {
     int die = random.nextInt(10);
     return die < 3

@@ -15,7 +15,11 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Injects the faults, as in Jepsen. Like a supervisor, it also restarts processes that exit. */
+/**
+ * Injects the chaos test's faults into the node processes, using signals and a Java agent. The name
+ * comes from Jepsen. Like a process supervisor, it also restarts nodes that have exited, and it
+ * remembers unrequested exits so that the test can report them.
+ */
 public final class Nemesis {
   /** Ends a fault. */
   public interface Cure {
@@ -104,7 +108,7 @@ public final class Nemesis {
     return allRun;
   }
 
-  /** Of the nodes that should run. */
+  /** Returns the process IDs of the nodes that the test has not stopped. */
   public List<Long> pids() {
     return faults.keySet().stream()
         .map(nodes::process)
@@ -113,7 +117,7 @@ public final class Nemesis {
         .toList();
   }
 
-  /** Names the nodes that {@link #supervise} has missed. */
+  /** Explains why {@link #supervise} returned false. */
   public String missing() {
     return stopping.isEmpty()
         ? "a node is down"
@@ -138,7 +142,7 @@ public final class Nemesis {
     return ended;
   }
 
-  /** The node's actor system was meant to end by itself. */
+  /** Forgets a shutdown of the node's actor system that the test provoked on purpose. */
   public void excuseShutdown(int id) throws IOException {
     Files.deleteIfExists(shutdownsOf(id).toPath());
   }

@@ -14,8 +14,10 @@ import java.io.Writer;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Runs in a node, and appends a line to a file when its actor system begins to end by itself. The
- * process then starts a new one, so the end would not show from outside.
+ * An Akka extension that tells the chaos test when a node's actor system shuts down on its own, for
+ * example after being downed. The node's process then starts a new actor system, so watching the
+ * process would not reveal the shutdown. This extension therefore appends the reason to a file,
+ * which {@link Nemesis} looks for.
  */
 public final class ShutdownRecorder extends AbstractExtensionId<Extension>
     implements ExtensionIdProvider {
@@ -39,7 +41,7 @@ public final class ShutdownRecorder extends AbstractExtensionId<Extension>
 
   private static CompletableFuture<Done> note(CoordinatedShutdown.Reason reason) {
     if (!reason.equals(CoordinatedShutdown.jvmExitReason())) {
-      // No FileChannel, which has the disk's faults.
+      // Avoid FileChannel, because the injected disk faults apply to it.
       try (Writer file = new FileWriter(System.getProperty(FILE), UTF_8, true)) {
         file.write(reason + "\n");
       } catch (IOException e) {

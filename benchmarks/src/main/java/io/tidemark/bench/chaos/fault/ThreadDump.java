@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** Saves the threads of another JVM. */
+/**
+ * Appends a thread dump of another JVM to a file, using {@code jcmd}, to help diagnose a chaos test
+ * that is stuck.
+ */
 final class ThreadDump {
   private static final long TIMEOUT_SECONDS = 20;
 

@@ -4,7 +4,9 @@ import io.tidemark.internal.cli.local.ProcessCluster;
 import java.io.IOException;
 
 /**
- * A client that works during the faults, remembers what it was told, and checks that at the end.
+ * A client that exercises one Tidemark feature while the chaos test injects faults. It records the
+ * responses that it receives, and finally compares them with the data in the cluster to find
+ * violated guarantees, such as a lost acknowledged write.
  */
 public interface ChaosWorkload {
   /** One word in lower case, for {@code --loads}, the figures and the chart. */
@@ -15,15 +17,15 @@ public interface ChaosWorkload {
     return "";
   }
 
-  /** Returns when the load runs on its own. It must retry through all faults. */
+  /** Starts the workload in the background. It must keep retrying through all faults. */
   void start(ProcessCluster cluster, OperationTimeline timeline) throws Exception;
 
   /**
-   * Breaks the promises that this load checks, unknown to its history. {@link #stopAndCheck} must
-   * then report them. It is called once, while the load runs on a healthy cluster.
+   * Deliberately violates the guarantees that this workload checks, to prove that {@link
+   * #stopAndCheck} notices. With {@code --plant}, it is called once, while the cluster is healthy.
    */
   void plant() throws Exception;
 
-  /** It is called after the last fault. */
+  /** Stops the workload after the last fault, and reports all violated guarantees. */
   void stopAndCheck(ViolationLog findings) throws Exception;
 }

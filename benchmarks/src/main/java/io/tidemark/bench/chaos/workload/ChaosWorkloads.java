@@ -2,7 +2,7 @@ package io.tidemark.bench.chaos.workload;
 
 import java.util.List;
 
-/** The loads of {@code bench chaos}. */
+/** Lists the client workloads that the chaos test can run while it injects faults. */
 public final class ChaosWorkloads {
   private ChaosWorkloads() {}
 

@@ -26,8 +26,11 @@ import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
 /**
- * A topic with a {@link PartitionHistory} for each partition. The key of a record is its number,
- * and the value is the time at which it was sent.
+ * Creates a topic for a chaos test workload, and verifies its content at the end. A {@link
+ * PartitionHistory} for each partition records what was acknowledged and consumed. {@link #check}
+ * compares those histories with the log, and the replicas with each other.
+ *
+ * <p>A record's key is its sequence number within the partition, and its value is the send time.
  */
 final class CheckedTopic {
   /** One for each node to lead. */

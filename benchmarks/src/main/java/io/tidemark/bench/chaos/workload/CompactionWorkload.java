@@ -12,9 +12,13 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * Overwrites and deletes keys while compaction passes run, and a table follows. Each key is written
- * only for some seconds, so that later writes do not hide a fault. The latency is that of the
- * acknowledgement.
+ * The chaos test's workload for compacted topics. It overwrites and deletes keys while it triggers
+ * compaction, and finally checks that no key is lost, stale or back after a deletion. The check
+ * uses two {@link Table} views of the topic: one that has consumed throughout the test, and a new
+ * one.
+ *
+ * <p>Each key is written for only a few seconds, so that later writes cannot hide an error. The
+ * reported latency is the time until a write is acknowledged.
  */
 final class CompactionWorkload implements ChaosWorkload {
   private static final int WRITES_PER_KEY = 8;

@@ -17,9 +17,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
 /**
- * A group of two native consumers. One is replaced every few seconds, so that faults meet
- * hand-overs, and new members depend on the committed offsets. The latency is from the sending of a
- * record until the commit of its offset.
+ * The chaos test's workload for consumer groups, which checks that a group of two Tidemark
+ * consumers misses no record. One member is replaced every few seconds, so that faults coincide
+ * with rebalances and new members have to resume from committed offsets. The reported latency is
+ * the time from sending a record until its offset is committed.
  */
 final class ConsumerGroupWorkload implements ChaosWorkload {
   private static final Duration RESTART_PAUSE = Duration.ofMillis(200);

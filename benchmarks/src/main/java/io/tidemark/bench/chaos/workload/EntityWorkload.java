@@ -4,8 +4,9 @@ import io.tidemark.bench.accounts.AccountLoad;
 import io.tidemark.internal.cli.local.ProcessCluster;
 
 /**
- * Deposits into sharded entities on the replicated journal. The latency is that of a deposit, with
- * its retries.
+ * The chaos test's workload for sharded, persistent entities. It sends deposits to bank accounts,
+ * and checks that the replicated journal stores each acknowledged deposit exactly once and that no
+ * account runs on two nodes at once. The reported latency of a deposit includes its retries.
  */
 final class EntityWorkload implements ChaosWorkload {
   private static final int ACCOUNTS = 30;
@@ -38,7 +39,10 @@ final class EntityWorkload implements ChaosWorkload {
     deposits.onDeposit(timeline::succeeded);
   }
 
-  /** Waits for some answers of the first owner, which a fault could otherwise end before. */
+  /**
+   * Fakes a duplicate entity and loses a deposit. It waits until both have been noticed, because a
+   * fault could otherwise stop the real entity before it has sent an overlapping reply.
+   */
   @Override
   public void plant() throws Exception {
     deposits.plantSecondOwner();

@@ -18,8 +18,9 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.slf4j.LoggerFactory;
 
 /**
- * Apache Kafka's own producer, and its consumer in a group. The latency is that of the
- * acknowledgement.
+ * The chaos test's workload for the Kafka protocol. It runs Apache Kafka's own producer and group
+ * consumer against Tidemark, and checks that no record is lost, duplicated or reordered in the log,
+ * or missed by the consumer. The reported latency is the time until a record is acknowledged.
  */
 final class KafkaClientWorkload implements ChaosWorkload {
   /**

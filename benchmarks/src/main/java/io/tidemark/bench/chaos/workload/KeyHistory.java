@@ -8,8 +8,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The values that each key of a compacted topic may have at the end: the last acknowledged one, or
- * a later one whose result is unknown. Null stands for a deleted key. Thread-safe.
+ * Tracks the chaos test's writes to a compacted topic, in order to detect lost or stale values at
+ * the end. Each key must then have its last acknowledged value, or the value of a later write whose
+ * outcome is unknown. Null stands for a deleted key. This class is thread-safe.
  */
 final class KeyHistory {
   /** Compared by identity: a key can be deleted more than once. */

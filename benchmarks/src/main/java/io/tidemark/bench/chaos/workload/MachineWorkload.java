@@ -5,7 +5,11 @@ import io.tidemark.bench.machines.LinearizabilityLoad;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.machine.MachineException;
 
-/** Callers of the replicated map and of locks, whose history must be linearizable. */
+/**
+ * The chaos test's workload for replicated state machines. Several clients use the replicated map
+ * and the distributed locks concurrently, and the history of their operations is finally checked
+ * for linearizability.
+ */
 final class MachineWorkload implements ChaosWorkload {
   private static final int CALLERS = 2;
   private static final int PARTITIONS = 3;

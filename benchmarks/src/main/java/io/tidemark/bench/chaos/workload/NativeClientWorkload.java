@@ -13,8 +13,9 @@ import java.time.Duration;
 import java.util.stream.IntStream;
 
 /**
- * An idempotent producer, and a consumer of all partitions that is never restarted. The latency is
- * that of the acknowledgement.
+ * The chaos test's workload for Tidemark's own idempotent producer and consumer. The consumer is
+ * never restarted, so it must receive every record exactly once and in order. The reported latency
+ * is the time until a record is acknowledged.
  */
 final class NativeClientWorkload implements ChaosWorkload {
   private CheckedTopic topic;

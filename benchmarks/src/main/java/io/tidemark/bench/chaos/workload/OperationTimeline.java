@@ -7,11 +7,13 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * When the operations of one load succeeded. Times are those of {@link System#nanoTime}.
- * Thread-safe.
+ * Records the latencies and failures of one chaos test workload, to show how long faults made it
+ * unavailable and whether it has recovered. Times come from {@link System#nanoTime}. This class is
+ * thread-safe.
  *
- * <p>A lane is a part of the load that can stall by itself, such as a partition. A stall is a time
- * in which an operation of a lane waits, and none of that lane succeeds.
+ * <p>Progress is tracked separately for each partition, entity or client, which the methods call a
+ * lane, so that working partitions cannot hide an unavailable one. A stall is a period in which an
+ * operation is waiting and no operation of the same lane succeeds.
  */
 public final class OperationTimeline {
   /** The operations that began in one interval. */

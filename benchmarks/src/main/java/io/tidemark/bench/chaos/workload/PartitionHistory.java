@@ -4,9 +4,13 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * The acknowledgements and deliveries of one partition, and their comparison with the log at the
- * end. The records have the numbers 0, 1, 2 and so on, in the order in which they were sent. A
- * record that is neither acknowledged nor aborted may be in the log or not. Thread-safe.
+ * Records which of a partition's records were acknowledged and consumed during a chaos test, and
+ * finally compares that with the log to find lost, duplicated or reordered records. This class is
+ * thread-safe.
+ *
+ * <p>Records are numbered from 0 in the order in which they were sent. An acknowledged record must
+ * be in the log, and an aborted record must not be readable. For a record with an unknown outcome,
+ * either is allowed.
  */
 final class PartitionHistory {
   private static final long UNKNOWN = -1;
@@ -45,19 +49,21 @@ final class PartitionHistory {
     place(number, offset);
   }
 
-  /** Also for a record of which the producer says that it was not written. */
+  /**
+   * Notes that a record was aborted, or that the producer reported it as definitely not written.
+   */
   synchronized void aborted(int number) {
     aborted.set(number);
   }
 
-  /** A consumer of a group may get a record again. */
+  /** Notes a delivery to a consumer group, for which redeliveries are allowed. */
   synchronized void delivered(int number, long offset) {
     if (place(number, offset)) {
       delivered.set(number);
     }
   }
 
-  /** The same for a consumer whose offsets must rise. */
+  /** Notes a delivery to a consumer that must see strictly increasing offsets. */
   synchronized void deliveredOnce(int number, long offset) {
     if (offset <= lastDeliveredOffset) {
       report(ViolationKind.REORDERED, number, offset);
@@ -79,7 +85,7 @@ final class PartitionHistory {
     }
   }
 
-  /** Returns false for a record that was never sent. */
+  /** Checks that a record is always seen at the same offset. Returns false if it was never sent. */
   private boolean place(int number, long offset) {
     if (number >= sent) {
       report(ViolationKind.UNEXPECTED, number, offset);

@@ -6,7 +6,10 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Repeats a step of a load on a thread of its own, with a pause after each. */
+/**
+ * Repeats an action of a chaos test workload, such as sending a record, on a dedicated thread until
+ * it is stopped. It pauses after each repetition.
+ */
 public final class RepeatingTask {
   private static final long STOP_SECONDS = 150;
 

@@ -18,9 +18,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One transaction after the other, each with a record for every partition. Every fifth is aborted
- * after its records are written. A consumer reads with {@code read_committed}. The latency is that
- * of a transaction, from the first one that did not end as intended.
+ * The chaos test's workload for transactions, which checks that they are atomic and that a {@code
+ * read_committed} consumer sees no aborted record. Each transaction writes one record to every
+ * partition, and every fifth is aborted on purpose after its records have been written.
+ *
+ * <p>The reported latency is the time until a commit. After a failure, it counts from the start of
+ * the first failed transaction.
  */
 final class TransactionWorkload implements ChaosWorkload {
   private static final int ABORT_EVERY = 5;

@@ -4,7 +4,12 @@ import io.tidemark.bench.machines.WalletTransferLoad;
 import io.tidemark.bench.machines.WalletsExtension;
 import io.tidemark.internal.cli.local.ProcessCluster;
 
-/** Transfers between machines: a message, its result and a call. Each must count once. */
+/**
+ * The chaos test's workload for messages between state machines and for external calls (side
+ * effects). One wallet state machine sends a numbered coin to another, and makes an external call
+ * when the reply arrives. The test checks that each coin and each call's result is applied exactly
+ * once.
+ */
 final class TransferWorkload implements ChaosWorkload {
   private static final int CALLERS = 6;
 

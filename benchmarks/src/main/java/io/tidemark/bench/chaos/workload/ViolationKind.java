@@ -1,6 +1,9 @@
 package io.tidemark.bench.chaos.workload;
 
-/** The kinds of broken promises. Each is a figure of the report, and must be 0. */
+/**
+ * The ways in which the chaos test can find a guarantee violated. The report has a count for each
+ * kind, and the test fails unless all counts are 0.
+ */
 public enum ViolationKind {
   LOST("lost", "acknowledged, and lost"),
   DUPLICATES("duplicates", "stored twice"),

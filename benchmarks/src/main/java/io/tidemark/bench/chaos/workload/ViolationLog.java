@@ -5,7 +5,11 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** The broken promises of one load, or of the cluster. Thread-safe. */
+/**
+ * Counts the guarantee violations that the chaos test has found for one workload or for the cluster
+ * as a whole. It keeps the first example of each kind as a starting point for debugging. This class
+ * is thread-safe.
+ */
 public final class ViolationLog {
   private final Map<ViolationKind, Long> counts = new EnumMap<>(ViolationKind.class);
   private final Map<ViolationKind, String> examples = new EnumMap<>(ViolationKind.class);
@@ -17,7 +21,9 @@ public final class ViolationLog {
     add(check, count, "");
   }
 
-  /** The same with a case to begin the search with. Only the first one is kept. */
+  /**
+   * Adds violations with an example for the report. Only the first example of each kind is kept.
+   */
   public synchronized void add(ViolationKind check, long count, String example) {
     if (count > 0) {
       counts.merge(check, count, Long::sum);

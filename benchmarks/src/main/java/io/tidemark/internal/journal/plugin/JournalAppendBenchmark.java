@@ -32,9 +32,9 @@ import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * What the journal does for an event with {@code os}, all on one thread: encode it, seal it, write
- * it into the page cache and let readers see it. The files are removed before they were forced, so
- * that the disk is not what is measured, and not filled.
+ * A microbenchmark of appending one event to a node's local file journal without an fsync. A single
+ * thread serializes the event, writes it to the page cache and makes it visible to readers. The
+ * files are deleted regularly, so that the benchmark neither measures nor fills the disk.
  */
 public class JournalAppendBenchmark extends MicroBenchmark {
   private static final String ID = "benchmark";

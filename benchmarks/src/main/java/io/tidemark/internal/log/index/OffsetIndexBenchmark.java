@@ -4,7 +4,10 @@ import io.tidemark.benchmark.jmh.MicroBenchmark;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Setup;
 
-/** Where in the journal to begin to read, in the index of a log of 256 GiB. */
+/**
+ * A microbenchmark of the index lookups that find where to start reading a partition's log, given
+ * an offset or a timestamp. The index describes a log of 256 GiB.
+ */
 public class OffsetIndexBenchmark extends MicroBenchmark {
   private static final int POINTS = 4_096;
   private static final int SPAN = 1_000;
@@ -20,7 +23,7 @@ public class OffsetIndexBenchmark extends MicroBenchmark {
     }
   }
 
-  /** Another offset each time, so that branches are not foretold. */
+  /** Uses a different offset each time, so that branch prediction does not flatter the result. */
   @Benchmark
   public long byOffset() {
     offset = (offset + 1_234_567) % ((long) POINTS * SPAN);

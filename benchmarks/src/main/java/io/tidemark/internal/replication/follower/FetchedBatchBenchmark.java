@@ -9,7 +9,10 @@ import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Setup;
 
-/** What a follower checks of a batch of 100 records that its leader sent. */
+/**
+ * A microbenchmark of how a follower validates a fetched batch of 100 records before appending it
+ * to its log.
+ */
 public class FetchedBatchBenchmark extends MicroBenchmark {
   @Param({"100", "1024"})
   public int valueBytes;

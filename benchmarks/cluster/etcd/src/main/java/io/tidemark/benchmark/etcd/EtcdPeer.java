@@ -22,7 +22,11 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Three members of etcd, and its Java client, which sends each call to the leader. */
+/**
+ * Starts a three-member etcd cluster and sends it puts or linearizable gets, so that Tidemark's
+ * replicated map can be compared with etcd. Each operation is a separate request from jetcd, etcd's
+ * Java client, directly to the leader.
+ */
 final class EtcdPeer implements Peer {
   private static final int ANSWER_SECONDS = 30;
 
@@ -65,7 +69,7 @@ final class EtcdPeer implements Peer {
 
   private static List<String> command(Nodes nodes, int node, List<String> urls) throws IOException {
     return List.of(
-        // It ends when this process is killed.
+        // Linux then kills etcd if this process is killed.
         "setpriv",
         "--pdeathsig=KILL",
         program(),
@@ -79,7 +83,7 @@ final class EtcdPeer implements Peer {
             .mapToObj(it -> it + "=" + urls.get(it))
             .collect(joining(",", "--initial-cluster=", "")),
         "--quota-backend-bytes=" + (8L << 30),
-        // It would print a warning for each call that takes over 100 ms.
+        // Otherwise etcd logs a warning for each request that takes over 100 ms.
         "--logger=zap",
         "--log-level=error");
   }
@@ -96,7 +100,7 @@ final class EtcdPeer implements Peer {
         .toString();
   }
 
-  /** Returns null while there is none. */
+  /** Returns the leader's client URL, or null while there is no leader. */
   private static String leader(Client client, List<String> urls) throws Exception {
     for (String url : urls) {
       StatusResponse status = await(client.getMaintenanceClient().statusMember(url));
@@ -130,7 +134,7 @@ final class EtcdPeer implements Peer {
         });
   }
 
-  /** Each write raises the revision by one. */
+  /** Derives the number of writes from etcd's revision, which each write increments. */
   @Override
   public long stored() throws Exception {
     return await(map.get(KEYS.get(0))).getHeader().getRevision() - firstRevision;

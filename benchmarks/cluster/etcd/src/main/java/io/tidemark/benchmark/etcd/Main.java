@@ -2,7 +2,9 @@ package io.tidemark.benchmark.etcd;
 
 import io.tidemark.benchmark.ContestantMain;
 
-/** Measures etcd. */
+/**
+ * The process that {@code benchmarks/run cluster} launches to start and measure an etcd cluster.
+ */
 public final class Main {
   private Main() {}
 

@@ -1,5 +1,6 @@
 /**
- * etcd as a contestant of the cluster benchmark. The load and the measurement are in the project
- * {@code workload}. Start with {@code EtcdPeer}.
+ * Connects etcd to {@code benchmarks/run cluster}, which compares it with Tidemark's replicated
+ * map. The load generator and the measurements are in the Maven module {@code workload}. Start with
+ * {@code EtcdPeer}.
  */
 package io.tidemark.benchmark.etcd;

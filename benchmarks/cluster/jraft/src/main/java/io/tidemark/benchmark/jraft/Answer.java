@@ -2,7 +2,10 @@ package io.tidemark.benchmark.jraft;
 
 import java.io.Serializable;
 
-/** To an {@link Append}: the bytes that the group has, or a failure. */
+/**
+ * A JRaft node's response to an {@link Append} request. It contains the total number of bytes that
+ * the Raft group has applied, and an error message, which is null on success.
+ */
 final class Answer implements Serializable {
   private static final long serialVersionUID = 1;
 

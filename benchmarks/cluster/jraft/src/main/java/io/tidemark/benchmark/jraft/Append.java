@@ -2,7 +2,11 @@ package io.tidemark.benchmark.jraft;
 
 import java.io.Serializable;
 
-/** A request to a group's leader: values to append; none asks how many bytes there are. */
+/**
+ * The benchmark client's request to the leader of a JRaft group to append record values as one log
+ * entry. A request without values only asks how many bytes the group has applied, which the
+ * benchmark uses to detect lost records.
+ */
 final class Append implements Serializable {
   private static final long serialVersionUID = 1;
 

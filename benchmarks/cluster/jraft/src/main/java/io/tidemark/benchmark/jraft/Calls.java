@@ -4,7 +4,11 @@ import java.io.Serializable;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** A request to a group's leader: commands, or the numbers of machines to read. */
+/**
+ * A batch of state machine commands or queries, which the benchmark sends to the leader of a JRaft
+ * group in one request. A query consists of the ID of the counter or customer to read. The response
+ * is {@link Sums}.
+ */
 final class Calls implements Serializable {
   private static final long serialVersionUID = 1;
 
@@ -12,7 +16,9 @@ final class Calls implements Serializable {
   final boolean reads;
   final int count;
 
-  /** Each call follows its length, which has two bytes. A log entry has the same form. */
+  /**
+   * The commands or queries, each with a two-byte length prefix. Log entries use the same format.
+   */
   final byte[] bytes;
 
   Calls(int group, boolean reads, List<byte[]> calls) {

@@ -4,7 +4,11 @@ import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.core.StateMachineAdapter;
 
-/** A state machine that counts the bytes of its log's entries. */
+/**
+ * The JRaft state machine for the throughput and latency benchmarks. It only counts the bytes of
+ * committed log entries, so that the benchmark measures replication and can still detect lost
+ * records.
+ */
 final class Counter extends StateMachineAdapter {
   private volatile long bytes;
 

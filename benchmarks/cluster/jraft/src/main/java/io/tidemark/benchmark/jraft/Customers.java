@@ -17,8 +17,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Orders as a user of JRaft would write them: commands are JSON, and each replica has the
- * idempotency keys and the timers in its heap. A request without an order is a timer's command.
+ * Implements the online shop of the {@code orders} benchmark on JRaft, for comparison with the same
+ * application on Tidemark's state machines.
+ *
+ * <p>JRaft has no idempotency keys or durable timers, so this class keeps both on the heap of each
+ * replica, as an application would. Commands are JSON. A command without an order means that a
+ * timer has fired, and releases the items that the customer had reserved.
  */
 final class Customers implements Machines {
   private static final ObjectReader READER = new ObjectMapper().readerFor(Request.class);
@@ -27,7 +31,9 @@ final class Customers implements Machines {
   private final Customer[] customers = new Customer[Callers.CUSTOMERS];
   private final Map<String, Long> replies = new HashMap<>();
 
-  /** Nano times by customer. All delays are equal, so the first is due first. */
+  /**
+   * Due times by customer, from {@code nanoTime}. All delays are equal, so the oldest is due first.
+   */
   private final Map<Integer, Long> timers = new LinkedHashMap<>();
 
   Customers() {

@@ -22,7 +22,10 @@ import java.util.Arrays;
 import java.util.List;
 import picocli.CommandLine;
 
-/** A process with a replica of each group. */
+/**
+ * The main class of one of the three SOFAJRaft servers with which Tidemark is compared. It hosts
+ * one replica of every Raft group, and handles the benchmark client's requests.
+ */
 public final class JRaftNode implements RpcProcessor<Append> {
   private static final int REQUESTS_BYTES = 64 << 20;
 
@@ -35,7 +38,10 @@ public final class JRaftNode implements RpcProcessor<Append> {
 
   private JRaftNode() {}
 
-  /** Of its number, all nodes' addresses, its directory, the port of the callers, and the plan. */
+  /**
+   * The arguments are the node's index, all nodes' addresses, the data directory, the port of
+   * {@link RemoteCallers}, and the options of the {@link Plan}.
+   */
   public static void main(String[] args) throws Exception {
     Nodes.endWithParent();
     takeWholeRequests();
@@ -89,7 +95,7 @@ public final class JRaftNode implements RpcProcessor<Append> {
     return "group-" + group;
   }
 
-  /** Each node is the first choice for a third of the groups. */
+  /** Returns an election priority that makes each node the leader of a third of the groups. */
   static int priority(int group, int node) {
     return group % Nodes.COUNT == node ? 100 : 40;
   }
@@ -141,7 +147,10 @@ public final class JRaftNode implements RpcProcessor<Append> {
     return Append.class.getName();
   }
 
-  /** A connection refuses what is beyond 64 KiB otherwise: no more than a request of records. */
+  /**
+   * Enlarges the write buffer of JRaft's connections. By default, a connection rejects writes while
+   * 64 KiB are buffered, which a single benchmark request already reaches.
+   */
   static void takeWholeRequests() {
     System.setProperty("bolt.netty.buffer.high.watermark", String.valueOf(REQUESTS_BYTES));
     System.setProperty("bolt.netty.buffer.low.watermark", String.valueOf(REQUESTS_BYTES / 2));

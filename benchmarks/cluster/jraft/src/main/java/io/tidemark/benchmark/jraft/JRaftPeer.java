@@ -13,7 +13,11 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Three nodes with a group for each partition, and a client that sends to the groups' leaders. */
+/**
+ * Starts three SOFAJRaft servers and appends records to them, so that JRaft's log replication can
+ * be compared with Tidemark's. One Raft group takes the place of each partition. For state machine
+ * workloads, {@link #start} returns a {@link MachineClient} instead.
+ */
 final class JRaftPeer implements Peer {
   private static final int IN_FLIGHT_PER_GROUP = 8;
   private static final int ANSWER_MILLIS = 30_000;
@@ -61,7 +65,7 @@ final class JRaftPeer implements Peer {
     }
   }
 
-  /** Where the leader is by its priority. */
+  /** Returns the node with the highest election priority, which is assumed to be the leader. */
   private Endpoint leader(int group) {
     return endpoints.get(group % Nodes.COUNT);
   }

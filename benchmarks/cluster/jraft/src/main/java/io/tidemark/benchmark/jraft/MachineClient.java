@@ -17,8 +17,12 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * Calls the {@link MachineService}. JRaft has no client that batches calls. This one does, as
- * Tidemark's does: a request for each call would measure only the RPC library.
+ * The benchmark's client for state machines that are replicated with SOFAJRaft. It sends commands
+ * and queries to the {@link MachineService} on the leader of each Raft group.
+ *
+ * <p>Tidemark's client batches commands, but JRaft has no such client, and one request per command
+ * would measure only the RPC library. This class therefore allows four requests in flight per
+ * group, and collects further commands for the next request.
  */
 final class MachineClient implements Peer {
   private static final int REQUESTS_PER_GROUP = 4;
@@ -51,7 +55,7 @@ final class MachineClient implements Peer {
     call(partition, Calls.number((int) (sent++ / groups.size() % Plan.KEYS)), done);
   }
 
-  /** For callers that limit their calls in flight themselves. */
+  /** Submits a command without waiting. The caller must limit the number in flight itself. */
   void call(int group, byte[] call, Consumer<Throwable> done) {
     groups.get(group).add(call, done);
   }
@@ -79,7 +83,7 @@ final class MachineClient implements Peer {
     client.shutdown();
   }
 
-  /** The calls that wait for a request to one group. */
+  /** Collects the commands or queries for the next request to one Raft group. */
   private final class Group {
     private final int number;
     private final Endpoint leader;

@@ -25,9 +25,14 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Replicates {@link Machines}. Each command is a log entry, unless the plan says batched. All reads
- * of a request share one ReadIndex round. It writes snapshots, so that JRaft can truncate its log,
- * but no node restarts and loads one. Unlike Tidemark, it keeps no client sessions.
+ * Runs commands and queries on a SOFAJRaft server, in the benchmark that compares JRaft with
+ * Tidemark's state machines. Each Raft group replicates one instance of {@link Machines}.
+ *
+ * <p>Each command becomes a log entry, except in the variant {@code jraft-batched}, where all
+ * commands of a request share an entry. All queries of a request share one round of Raft's
+ * ReadIndex protocol. Snapshots are written so that JRaft can truncate its log, but are never
+ * loaded, because no node restarts. Unlike Tidemark, this service keeps no client sessions to
+ * deduplicate retries.
  */
 final class MachineService implements RpcProcessor<Calls> {
   private static final String SNAPSHOT_FILE = "state.json";

@@ -2,7 +2,10 @@ package io.tidemark.benchmark.jraft;
 
 import io.tidemark.benchmark.ContestantMain;
 
-/** Measures SOFAJRaft. */
+/**
+ * The process that {@code benchmarks/run cluster} launches to start and measure a SOFAJRaft
+ * cluster.
+ */
 public final class Main {
   private Main() {}
 

@@ -6,8 +6,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The calls of one node: straight to the groups that it leads, and in batches to the others. For
- * batched log entries, local calls also use the client, which forms the batches.
+ * Routes the commands of a load generator that runs inside a SOFAJRaft server, as an embedded
+ * application would. A command is submitted directly if this node leads its Raft group, and is
+ * otherwise forwarded through {@link MachineClient}. When several commands are to share a log
+ * entry, local commands also go through that client, because it forms the batches.
  */
 record NodeCalls(int node, int groups, MachineService local, MachineClient others)
     implements Callers.Service {

@@ -2,7 +2,11 @@ package io.tidemark.benchmark.jraft;
 
 import java.io.Serializable;
 
-/** The answer to {@link Calls}: eight bytes for each call, or a failure. */
+/**
+ * A JRaft node's response to a batch of commands or queries ({@link Calls}). It contains one
+ * eight-byte result for each, such as a counter's value, and an error message, which is null on
+ * success.
+ */
 final class Sums implements Serializable {
   private static final long serialVersionUID = 1;
 
@@ -14,7 +18,7 @@ final class Sums implements Serializable {
     this.failure = failure;
   }
 
-  /** Null without a failure. */
+  /** Returns the error as an exception, or null on success. */
   Throwable thrown() {
     return failure == null ? null : new IllegalStateException(failure);
   }

@@ -1,5 +1,11 @@
 /**
- * SOFAJRaft as a contestant of the cluster benchmark. The load and the measurement are in the
- * project {@code workload}. Start with {@code JRaftPeer}.
+ * Connects the Raft library SOFAJRaft to {@code benchmarks/run cluster}, which compares it with
+ * Tidemark. Because JRaft is only a library, this package contains the server ({@code JRaftNode})
+ * and the clients that an application would have to write. One Raft group takes the place of each
+ * Tidemark partition.
+ *
+ * <p>For the comparison with topics, {@code JRaftPeer} appends plain bytes. For the comparison with
+ * state machines, {@code MachineClient} sends commands and queries to {@code MachineService}. The
+ * load generator and the measurements are in the Maven module {@code workload}.
  */
 package io.tidemark.benchmark.jraft;

@@ -12,7 +12,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.serialization.ByteBufferDeserializer;
 
-/** Reads a backlog again and again with one Kafka consumer. */
+/**
+ * Reads a prefilled topic from beginning to end, repeatedly, with one Kafka consumer. It provides
+ * Kafka's side of the read throughput comparison with Tidemark.
+ */
 final class KafkaBacklogReader {
   /** Faster with small records than the default of 500. */
   private static final int POLLED_RECORDS = 10_000;
@@ -52,7 +55,7 @@ final class KafkaBacklogReader {
       while (!Thread.currentThread().isInterrupted()) {
         readOnce(records, read);
       }
-      // Otherwise the consumer could not close its connections in order.
+      // Clear the interrupt flag, or the consumer cannot close its connections gracefully.
       Thread.interrupted();
     }
     if (commits) {

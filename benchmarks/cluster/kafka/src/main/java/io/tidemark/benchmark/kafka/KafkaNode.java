@@ -5,11 +5,14 @@ import java.io.PrintStream;
 import kafka.Kafka;
 import kafka.tools.StorageTool;
 
-/** A process that is a broker and a controller. */
+/**
+ * The main class of one of the three Kafka servers with which Tidemark is compared. It formats the
+ * storage directory, and then runs a combined KRaft broker and controller.
+ */
 public final class KafkaNode {
   private KafkaNode() {}
 
-  /** Of a file of properties and the cluster's id. */
+  /** The arguments are the path of {@code server.properties} and the cluster ID. */
   public static void main(String[] args) {
     Nodes.endWithParent();
     int failed =

@@ -29,7 +29,11 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Three combined nodes, and an idempotent producer with acks=all. */
+/**
+ * Starts a Kafka cluster and acts as its client, so that Kafka can be compared with Tidemark under
+ * the same load. Each of the three nodes is both a broker and a controller. The producer is
+ * idempotent and uses {@code acks=all}.
+ */
 final class KafkaPeer implements Peer {
   private final Plan plan;
   private final String servers;
@@ -67,7 +71,7 @@ final class KafkaPeer implements Peer {
     for (int node = 0; node < Nodes.COUNT; node++) {
       Path properties = properties(node, ports, nodes.directory(node));
       if (plan.workload == Plan.Workload.TRANSACTIONS && plan.flush == Plan.Flush.EACH_COMMIT) {
-        // For the coordinator's log, too.
+        // A broker-wide setting, so that the transaction coordinator's log is flushed too.
         Files.writeString(properties, "log.flush.interval.messages=1\n", StandardOpenOption.APPEND);
       }
       nodes.start(node, KafkaNode.class, List.of(properties.toString(), cluster));
@@ -170,7 +174,7 @@ final class KafkaPeer implements Peer {
         64L << 20);
   }
 
-  /** The producer gathers the records. */
+  /** Returns 1, because Kafka's producer batches records itself. */
   @Override
   public int recordsInRequest() {
     return 1;

@@ -2,7 +2,9 @@ package io.tidemark.benchmark.kafka;
 
 import io.tidemark.benchmark.ContestantMain;
 
-/** Measures Apache Kafka. */
+/**
+ * The process that {@code benchmarks/run cluster} launches to start and measure a Kafka cluster.
+ */
 public final class Main {
   private Main() {}
 

@@ -1,5 +1,6 @@
 /**
- * Apache Kafka as a contestant of the cluster benchmark. The load and the measurement are in the
- * project {@code workload}. Start with {@code KafkaPeer}.
+ * Connects Apache Kafka to {@code benchmarks/run cluster}, which compares it with Tidemark's
+ * topics. The load generator and the measurements are in the Maven module {@code workload}. Start
+ * with {@code KafkaPeer}.
  */
 package io.tidemark.benchmark.kafka;
