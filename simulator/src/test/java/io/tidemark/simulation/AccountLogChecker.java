@@ -20,11 +20,19 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** The committed balances and lists of one partition. It checks invariant 48 after each batch. */
+/**
+ * Replays the committed log of one partition of {@link AccountMachine}s, the simulator's bank
+ * accounts, to compute the balances that every replica must have.
+ *
+ * <p>A backup or a failover can happen between any two batches, so each batch must be consistent by
+ * itself. It must contain the outgoing messages of its events (invariant 46). Afterwards, each
+ * fully built list, which is an index such as "rich", must name exactly the accounts that meet its
+ * condition (invariant 48).
+ */
 public final class AccountLogChecker {
   public final PartitionId partition;
 
-  /** The messages that the log has not acknowledged. */
+  /** The sent messages for which this log has no acknowledgement yet. */
   final List<MessageEnvelope> pending = new ArrayList<>();
 
   private final LogOracle log;

@@ -19,9 +19,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * The machine that sends messages and makes calls. Each step writes its {@link AccountPosting} as
- * an event. The state is a balance. Transfers move one unit, so it often returns to 0, which
- * deletes it.
+ * The bank account with which the simulator tests messages between state machines, calls to an
+ * external service, and lists (indexes of the accounts that meet a condition).
+ *
+ * <p>Every command is an {@link AccountPosting} and is stored unchanged as its event, so the log
+ * shows exactly what has run. The state is a balance. Transfers move one unit, so the balance often
+ * returns to 0, the empty state, which also tests the deletion of state machines.
  */
 public record AccountMachine(String name, MachineSettings settings, SimulatedNode node)
     implements MachineLogic<Long> {

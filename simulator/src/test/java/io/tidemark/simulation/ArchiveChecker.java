@@ -43,8 +43,14 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The object store, and invariant 26. It notes the logs of leaders from time to time as a backup
- * does, restores them, and deletes what the oldest one does not need.
+ * Provides a simulation's object store, and checks that tiered storage and backups never lose
+ * records that are still needed (invariant 26). Uploads may contain only committed records of
+ * finished transactions, and a replica normally must not delete or compact records before they are
+ * uploaded.
+ *
+ * <p>In runs without the controller's real backups, this class imitates them. It periodically notes
+ * each leader's log, deletes and merges objects as the controller would, and verifies that the
+ * retained backups still restore to the noted logs.
  */
 public final class ArchiveChecker implements Workload {
   public static final String COVERAGE =
@@ -54,7 +60,9 @@ public final class ArchiveChecker implements Workload {
 
   private static final UUID CLUSTER = new UUID(0, 7);
 
-  /** A leader's log at one moment, and the batches that it stands for. */
+  /**
+   * An imitated backup of one partition: the leader's offset range and the batches written in it.
+   */
   private static final class Noted {
     final LogRange range;
     final List<RecordBatch> written;
@@ -66,8 +74,9 @@ public final class ArchiveChecker implements Workload {
     }
 
     /**
-     * A leader refuses backups until its high watermark has reached its own epoch. Until then it
-     * may be below the end of an earlier backup, whose base replaces the objects.
+     * Returns whether this backup must remain restorable. A real leader refuses a backup until its
+     * high watermark has reached its own epoch, because the objects below may already have been
+     * replaced by a compacted copy of the log.
      */
     boolean mustStay() {
       return range.epochs().entries().stream().allMatch(it -> it.startOffset() <= range.end());
@@ -77,7 +86,7 @@ public final class ArchiveChecker implements Workload {
   private static final class Partition {
     final List<Noted> kept = new ArrayList<>();
 
-    /** Each offset with its epoch that an object has ever had. */
+    /** Every combination of offset and leader epoch that was ever uploaded, packed into a long. */
     final Set<Long> uploaded = new HashSet<>();
 
     /** The objects below it may be deleted, because a leader has deleted their records. */
@@ -150,7 +159,7 @@ public final class ArchiveChecker implements Workload {
         .toList();
   }
 
-  /** An object has only committed records, of transactions whose markers are committed. */
+  /** Checks that an object contains only committed records, and none of an open transaction. */
   void uploads(SimulatedReplica by, ArchiveTask task, List<ByteBuffer> object) {
     PartitionChecker watch = sim.invariants.partition(by.partition);
     if (!watch.holdsSince(task.log().lastEpoch())) {
@@ -194,7 +203,7 @@ public final class ArchiveChecker implements Workload {
             || input instanceof ReplicaInput.CheckCompaction it && it.disk().nearlyFull();
   }
 
-  /** No record leaves a disk, or is cleaned, before its upload. */
+  /** Checks that a replica deletes or compacts only records that have been uploaded. */
   void persists(SimulatedReplica replica, LogEvent event) {
     if (settings == null) {
       return;
@@ -237,7 +246,9 @@ public final class ArchiveChecker implements Workload {
     }
   }
 
-  /** It takes backups only where the controller takes none. */
+  /**
+   * Starts the background merges, and the imitated backups unless the controller takes real ones.
+   */
   @Override
   public void start(SeededRandom random) {
     if (!sim.mix.has(SimulationFeature.BACKUP)) {
@@ -247,11 +258,13 @@ public final class ArchiveChecker implements Workload {
   }
 
   /**
-   * As a deposed controller would: with an old listing, and perhaps for a history that has ended.
+   * Merges objects as a replaced controller might: from an outdated listing and an outdated log
+   * range.
    */
   private void mergeLate() {
     if (sim.second.sharesFolder) {
-      // No controller of a copy has ever merged.
+      // A cloned cluster never gets write access to its original's folder, so it cannot merge
+      // there.
       return;
     }
     for (PartitionId id : sim.invariants.partitions().keySet()) {
@@ -296,7 +309,9 @@ public final class ArchiveChecker implements Workload {
     }
   }
 
-  /** Also reads old records, as clients do. */
+  /**
+   * Takes an imitated backup of every partition, and reads tiered records back as a client would.
+   */
   private void backUp() {
     for (PartitionId id : sim.invariants.partitions().keySet()) {
       SimulatedReplica leader = leaderOf(id);
@@ -436,7 +451,7 @@ public final class ArchiveChecker implements Workload {
     return batches.stream().map(it -> BatchRewriter.emptiedBelow(it, start).buffer()).toList();
   }
 
-  /** In the end, the store has all stable records of each leader. */
+  /** Waits until the store has every leader's records up to the last stable offset. */
   @Override
   public void atRest() {
     long end = sim.now + sim.timeout();

@@ -26,7 +26,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
-/** Invariant 25 for each cut that is written, and 26 for those that are kept. */
+/**
+ * Checks the backups that the controller takes during a simulation.
+ *
+ * <p>A backup must show all partitions at the same instant. To achieve this, the controller briefly
+ * pauses commits on all leaders. This class records what is really committed when that pause ends,
+ * and compares each backup manifest (a "cut" in the code) with it (invariant 25). It also checks
+ * that backups do not expire early when wall clocks jump, and that every retained backup still has
+ * its objects (invariant 26).
+ */
 public final class BackupChecker implements Workload {
 
   public static final List<String> COVERAGE =
@@ -40,7 +48,7 @@ public final class BackupChecker implements Workload {
           "restored-from-base");
 
   /**
-   * What was committed when a controller began to release the leaders.
+   * What was committed when the controller began to end a backup's pause of the leaders.
    *
    * @param unclean the partitions that have had an unclean election
    * @param committed the numbers of the transactions whose producers knew of their commit
@@ -69,15 +77,17 @@ public final class BackupChecker implements Workload {
   }
 
   BackupSettings settings() {
-    // Parked work ends seconds after the load, and some backup must still be from before.
+    // Failed transfers are retried for seconds after the load ends. A backup taken under load must
+    // outlast that.
     long retentionMs = sim.mix.has(SimulationFeature.TRANSFERS) ? 6_000 : 1_500;
     return new BackupSettings(
         sim.mix.has(SimulationFeature.BACKUP), 300, retentionMs, 5_000, 40, 50, newClusterAddress);
   }
 
   /**
-   * If all nodes that the folder's owner has noted are dead, the others look like a copy. The
-   * operator then does what the status says.
+   * Plays an operator who sets {@code new-cluster-address} when the backup status asks for it. That
+   * happens when all nodes that the backup folder names are dead, so that the remaining nodes look
+   * like a clone.
    */
   void confirmMoveIfAsked() {
     var backups = sim.invariants.image().backups();
@@ -179,14 +189,14 @@ public final class BackupChecker implements Workload {
 
   void checkNewCuts() {
     if (sim.second.sharesFolder) {
-      // They are its original's.
+      // The backups in this folder belong to the cluster from which this one was cloned.
       return;
     }
     List<Backup> kept = kept();
     for (Backup backup : kept) {
       if (!written.containsKey(backup)) {
         BackupManifest cut = catalog(false).read(backup);
-        // A cut without partitions asks no leader.
+        // A backup without partitions pauses no leader, so no moment was recorded for it.
         List<Moment> moments =
             cut.partitions().isEmpty()
                 ? List.of(new Moment(cut.metadata(), Map.of(), Map.of(), Set.of(), Set.of()))
@@ -224,7 +234,7 @@ public final class BackupChecker implements Workload {
         cuts.put(backup, cut);
       }
     }
-    // The stopwatches of the nodes drift.
+    // Allow 20 % for the drift of the nodes' monotonic clocks.
     long horizonMs = sim.now / MS - settings().retentionMs() * 8 / 10;
     if (written.size() > kept.size() && trueTimeOf(kept.get(0)) > horizonMs) {
       throw new InvariantViolation(
@@ -307,11 +317,11 @@ public final class BackupChecker implements Workload {
     long askAt = 0;
     long began = sim.now;
     while (!(last[0] instanceof ControllerResponse.BackupTaskState it && it.done())) {
-      // The call only watches a restore that the cluster must begin by itself.
+      // A configured restore must start by itself, so do not send a request that could start it.
       boolean mayAsk = !sim.restoreOrder().exists() || sim.invariants.image().nextProducerId() > 0;
       if (mayAsk && sim.now >= askAt) {
         askAt = sim.now + 100 * MS;
-        // A failed call is not repeated under its ID.
+        // A failed task does not run again under the same ID, so a retry needs a new one.
         id = last[0] instanceof ControllerResponse.Failed ? sim.random.uuid() : id;
         sim.clients.askController(
             new ControllerRequest.RunBackupTask(id, task, null), answer -> last[0] = answer);

@@ -19,9 +19,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A caller of machines with the real client core. It checks each result (invariants 41, 42). */
+/**
+ * A simulated application that sends random commands, reads and watches to replicated state
+ * machines, and compares every result with the committed log ({@link MachineHistory}).
+ *
+ * <p>A command's reply must match what was committed, and a command that is reported as not
+ * executed must never appear in the log (invariant 41). A read must return a committed state that
+ * is recent enough for its consistency level (invariant 42).
+ */
 public final class CheckedMachineClient extends SimulatedMachineSession {
-  /** A call, and its result once it has one. */
+  /** A command, read or watch request, and its result once that has arrived. */
   public static final class Call {
     private final Kind kind;
     private final String id;
@@ -65,7 +72,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
   public long timeoutNanos = 30_000 * MS;
 
   /**
-   * @param localBroker its reads go there; −1 for the leader
+   * @param localBroker the broker that serves this client's reads; −1 for the leader
    */
   CheckedMachineClient(Simulation sim, char name, int localBroker) {
     super(sim, MachineChecker.TOPIC, name, localBroker);
@@ -73,7 +80,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
     this.name = name;
   }
 
-  /** Makes random calls until the world is healed. */
+  /** Sends random requests until fault injection ends. */
   void start(SeededRandom random) {
     if (sim.faults.isHealed() || stopped) {
       return;

@@ -27,9 +27,12 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Checks that a state which began at a checkpoint equals one that has applied the whole uncompacted
- * log (invariants 43 and 63). It reads the private indexes, because a comparison of two checkpoints
- * would miss whatever both leave out.
+ * Checks that a replica which starts from a checkpoint has the same state as if it had replayed its
+ * whole, uncompacted log (invariants 43 and 63). A checkpoint is a local file with the in-memory
+ * indexes of a partition of state machines or of the entity journal.
+ *
+ * <p>The check reads the indexes by reflection, because comparing two checkpoints would miss
+ * whatever both leave out.
  */
 final class CheckpointChecker {
   private CheckpointChecker() {}

@@ -2,7 +2,11 @@ package io.tidemark.simulation;
 
 import io.tidemark.client.internal.core.session.SessionCore;
 
-/** The deadline of a client's {@link SessionCore}. */
+/**
+ * Wakes a simulated client at the next deadline of its {@link SessionCore}, the client logic for
+ * state machines and the entity journal, so that it can send the requests that are due. It replaces
+ * a real client's timer with an event in virtual time.
+ */
 public final class ClientSessionTimer {
   private long due;
 

@@ -18,15 +18,18 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * What a seed's cluster looks like.
+ * The size, topics and settings of a simulated cluster, drawn at random from the run's seed. Most
+ * runs get very short timeouts and small limits, so that a few thousand steps reach cases that are
+ * rare with the defaults.
  *
- * @param nodes how many, with ids from 1; each is a broker and a quorum member
- * @param voters the first so many vote
- * @param eachCommit whether partitions are forced to the disk before a write is called done; the
- *     quorum's log always is
- * @param topics created at the start
- * @param throttleBytes what replicas out of sync may take of a node, in bytes a second; 0 for all
- * @param catchUps how many of a node's replicas that are behind fetch at once
+ * @param nodes the number of nodes, with IDs from 1; each is a broker and copies the metadata log
+ * @param voters how many nodes, counted from node 1, vote in the controller quorum
+ * @param eachCommit whether a partition's write is flushed before it completes; the metadata log
+ *     always is
+ * @param topics the topics that are created at the start
+ * @param throttleBytes each node's limit for replicas that are out of sync, in bytes per second; 0
+ *     for none
+ * @param catchUps how many of a node's lagging replicas may fetch at once
  */
 public record ClusterTopology(
     int nodes,
@@ -64,7 +67,7 @@ public record ClusterTopology(
       this(name, partitions, replicas, minInsync, unclean, retentionTime, Map.of());
     }
 
-    /** In order, so that a replay prints the same each time. */
+    /** Returns the topic's settings sorted by name, so that every replay prints the same text. */
     Map<String, String> configs() {
       Map<String, String> all = new TreeMap<>(compaction);
       all.putAll(

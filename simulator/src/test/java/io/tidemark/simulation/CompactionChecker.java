@@ -29,8 +29,13 @@ import java.util.TreeMap;
 import java.util.function.LongFunction;
 
 /**
- * Invariants 21 to 24. It compares the batches that a log serves with the written batches that they
- * stand for. All other invariants look at the written ones.
+ * Checks that log compaction in a simulation removes only what it may. The simulator remembers
+ * every batch as its leader wrote it, and this class compares those originals with the compacted
+ * batches that a replica serves.
+ *
+ * <p>The latest values, the offsets and leader epochs, and the producers' sequence numbers must
+ * survive (invariants 21 to 23). After the faults end, every compaction pass must finish (invariant
+ * 24). The class also requests passes at random times.
  */
 public final class CompactionChecker implements Workload {
   private final Simulation sim;
@@ -53,7 +58,10 @@ public final class CompactionChecker implements Workload {
     }
   }
 
-  /** So small that passes need several rounds and events, and sometimes run out of marks. */
+  /**
+   * Returns limits so small that passes need several rounds and writes, and sometimes run out of
+   * memory for marking obsolete records.
+   */
   CleanerSizes sizes() {
     SeededRandom random = sim.random;
     return sim.mix.rewritesLogs() && sim.mix.hasTinyLimits()
@@ -170,7 +178,10 @@ public final class CompactionChecker implements Workload {
     return RecordBatches.list(log.read(state.startOffset(), state.endOffset(), Integer.MAX_VALUE));
   }
 
-  /** From an offset on, the batch has only written records, and their leader epoch. */
+  /**
+   * Checks that, from the given offset on, the batch has only records that were written, in their
+   * original leader epoch.
+   */
   static void hasWrittenRecords(
       RecordBatch batch, long from, LongFunction<SimulatedBatch> written, Object holder) {
     for (long offset : List.of(Math.max(from, batch.baseOffset()), batch.lastOffset())) {

@@ -8,7 +8,14 @@ import io.tidemark.simulation.engine.SeededRandom;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import java.util.List;
 
-/** Faults that need a leader which has cleaned its log while all its followers were behind. */
+/**
+ * Injects faults around the replication of a compacted log, which need a sequence of events that
+ * random faults rarely produce.
+ *
+ * <p>Each fault first stalls all followers of a partition while the leader compacts its log, so
+ * that the followers must copy the compacted log from its start. The leader then crashes during
+ * that copy, compacts again, or is replaced in an unclean election.
+ */
 final class CompactionFaults {
   private final Simulation sim;
   private final FaultScheduler faults;
@@ -18,7 +25,7 @@ final class CompactionFaults {
 
   private Runnable duringCopy;
 
-  /** The world is not healed before this time, because an unclean election takes long. */
+  /** Fault injection continues until this time, so that the unclean election has time to happen. */
   long busyUntil;
 
   CompactionFaults(Simulation sim, FaultScheduler faults) {
@@ -26,7 +33,10 @@ final class CompactionFaults {
     this.faults = faults;
   }
 
-  /** The leader fails when a follower has copied a part of its log. So a half copy is elected. */
+  /**
+   * Crashes the leader when a follower has copied part of its log, so that an incomplete copy can
+   * win the election.
+   */
   boolean leaderFailsDuringCopy(SeededRandom salt) {
     return leaveFollowersBehind(
         salt,

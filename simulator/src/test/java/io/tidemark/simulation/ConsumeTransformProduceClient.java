@@ -38,13 +38,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * One process of an application that consumes, transforms and produces. Its input is endless, and
- * its output names the input's partition and offset. It crashes, stalls, and is replaced while it
- * still runs.
+ * A simulated application process that uses transactions to copy records exactly once, as a member
+ * of a consumer group. Its input is imaginary and endless. Each copied record names its input
+ * partition and offset, so that {@link TransactionChecker} can find gaps and duplicates. The
+ * process randomly crashes, stalls, or is replaced while it still runs.
  *
- * <p>Some behave as Kafka's clients before 4.0: they add their partitions themselves, and keep
- * their epoch. A late request of such a client can end its next transaction, as in Kafka. So it
- * begins one only when all of its requests are answered; otherwise it restarts.
+ * <p>Some instances behave like Kafka's clients before 4.0, which add partitions to a transaction
+ * themselves and keep their producer epoch. As in Kafka, a delayed request of such a client can end
+ * its next transaction. These instances therefore restart instead of beginning a transaction while
+ * a request is unanswered.
  */
 public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   static final String GROUP = "copiers";
@@ -134,7 +136,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
     clients.after(50 * MS, "copier ticks", () -> run(this::tick));
   }
 
-  /** Each step may be its last. */
+  /** Runs one action of this process, after which it may crash, stall or be replaced. */
   private void run(Runnable step) {
     if (dead) {
       return;

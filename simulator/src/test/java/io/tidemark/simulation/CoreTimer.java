@@ -4,7 +4,11 @@ import static io.tidemark.simulation.Simulation.US;
 
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 
-/** A core's deadline, by its node's clock. */
+/**
+ * Runs an action in virtual time when a simulated node's clock reaches a deadline. Tidemark's
+ * decision-making classes (cores) have no timers and only report their next deadline, so this class
+ * takes the place of their actor's timer. Only the earliest pending deadline is kept.
+ */
 final class CoreTimer {
   private static final long SOONEST = 100 * US;
 

@@ -19,7 +19,11 @@ import io.tidemark.internal.replication.ReplicaEffect.Persist;
 import io.tidemark.internal.replication.ReplicaEffect.Send;
 import io.tidemark.simulation.engine.CoverageCounters;
 
-/** Counts which branches of the protocol were taken, by what the cores say and want. */
+/**
+ * Counts the protocol paths that a simulation has taken, such as each kind of truncation, vote and
+ * error code, by observing the effects and responses of replicas and quorum members. The counts
+ * show whether a run without violations has reached the difficult cases at all.
+ */
 final class CoverageRecorder {
   private static final ErrorCode[] ERRORS = ErrorCode.values();
   private static final String[] FETCH = names("fetch-");

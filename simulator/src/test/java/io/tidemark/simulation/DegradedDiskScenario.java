@@ -16,8 +16,13 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 
 /**
- * Brings one fault to a healthy cluster with the default settings, and checks invariants 31 to 33:
- * min ISR, the time that writes wait, and how often the ISR shrinks.
+ * Checks that a simulated cluster with the default settings stays available when disks are slow,
+ * hang or fill up, or when nodes pause. It injects a single fault into a healthy cluster, because
+ * the time limits do not hold for combinations of faults.
+ *
+ * <p>The in-sync replicas (ISR) must not needlessly fall below their minimum (invariant 31), writes
+ * may wait only for a limited time (32), and the ISR may shrink only as often as the fault
+ * justifies (33).
  */
 final class DegradedDiskScenario {
   static final long FOLLOWER_WAIT = 1_000 * MS;
@@ -32,7 +37,10 @@ final class DegradedDiskScenario {
     SLOW(1),
     FULL(1),
     SUSPENDED(1),
-    /** The node pauses for 0.9 s every 3 s. The second probation outlasts that interval. */
+    /**
+     * The node pauses for 0.9 s every 3 s. After its second removal from the ISR, it must wait
+     * longer than that interval to rejoin.
+     */
     LONG_PAUSES(2),
     /** One node after the other pauses for up to 0.6 s, as on a busy machine. */
     SHORT_PAUSES(0),
@@ -68,7 +76,7 @@ final class DegradedDiskScenario {
   private Kind kind;
   private SimulatedNode sick;
 
-  /** Waits until the cluster is whole, and starts two writers for each partition. */
+  /** Waits until the cluster is healthy, and starts two writers for each partition. */
   private DegradedDiskScenario(Simulation sim, SeededRandom salt) {
     this.sim = sim;
     this.salt = salt;
@@ -159,7 +167,8 @@ final class DegradedDiskScenario {
   }
 
   /**
-   * It begins between two writes. Else one follower would really be the only slow one for a write.
+   * Slows all disks while no write is in flight. Otherwise one follower could be the only slow one
+   * for that write, and would rightly leave the ISR.
    */
   private void slowAll(long flushNanos, long nanos) {
     await(
@@ -182,7 +191,10 @@ final class DegradedDiskScenario {
     writers.forEach(WriteLatencyProbe::resetClock);
   }
 
-  /** A leader whose flushes take 0.5 s makes no write miss its bound, but it must not stay. */
+  /**
+   * Checks that a node whose flushes take 0.5 s or more has given up its leaderships, even if no
+   * write has exceeded its time limit.
+   */
   private void endsAsFollower() {
     for (PartitionId partition : partitions) {
       if (sick.flushNanos >= 500 * MS
@@ -247,7 +259,7 @@ final class DegradedDiskScenario {
     };
   }
 
-  /** No disk is a reason to fence a node, not even its own. */
+  /** Checks that the controller has not fenced any node because of a disk problem. */
   private void noNodeIsFenced() {
     for (SimulatedNode node : sim.nodes()) {
       if (image().brokers().get(node.id).fenced() && !(kind == Kind.SUSPENDED && node == sick)) {

@@ -7,8 +7,10 @@ import io.tidemark.simulation.engine.SeededRandom;
 import io.tidemark.simulation.plan.SimulationFeature;
 
 /**
- * An application with entities on each node. Each {@link SimulatedLeaseHolder} checks its own
- * lease.
+ * Adds entity failover to a simulation. A node may run sharded entities only while it holds a
+ * lease, a time-limited permission from the controller. This workload gives each node a {@link
+ * SimulatedLeaseHolder}, which checks that lease, and stresses the leases with clock drift and
+ * random revocations.
  */
 record EntityLeaseWorkload(Simulation sim) implements Workload {
 

@@ -19,12 +19,13 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Follows the accounts' external calls through the committed logs, and checks invariant 47: each
- * call ends in exactly one result, failure or explicit cancellation.
+ * Checks that every call from the simulator's bank accounts ({@link AccountMachine}) to an external
+ * service ends in exactly one result, failure or explicit cancellation (invariant 47).
  *
- * <p>The events show what the state machines have done and learned, whereas the calls' records show
- * what the runtime has done. Both must agree after every batch. A call that never ends remains
- * {@link #open}, which violates invariant 49.
+ * <p>The committed log has two views of a call. The account's events show what the state machine
+ * has requested and learned, and the call's own records show what Tidemark has done. Both must
+ * agree after every batch. A call that never ends remains in {@link #open}, and is reported at the
+ * end of the run (invariant 49).
  */
 final class ExternalCallHistory {
   private record Stored(AccountPosting call, TimerRecord record) {}
@@ -141,7 +142,7 @@ final class ExternalCallHistory {
     return List.copyOf(open.values());
   }
 
-  /** Returns them with the keys that an operator sees. */
+  /** Returns the charges that have had a failed attempt, with the keys that an operator sees. */
   List<Work> failingCharges() {
     return stored.values().stream()
         .filter(it -> it.call().verb() == Verb.CHARGE)

@@ -13,7 +13,12 @@ import io.tidemark.simulation.plan.SimulationFeature;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One fault as it strikes: whom, how hard and for how long is decided by its salt. */
+/**
+ * Carries out one planned fault in a simulation, such as a crash, a network partition or a full
+ * disk. It draws the target, severity and duration from the fault's own random generator ({@code
+ * salt}), so that leaving out other faults while shrinking a failed run does not change these
+ * draws.
+ */
 final class FaultInjector {
   private final Simulation sim;
   private final FaultScheduler faults;
@@ -25,7 +30,7 @@ final class FaultInjector {
     this.salt = salt;
   }
 
-  /** Returns whether there was anyone to strike. */
+  /** Injects the fault, and returns false if the cluster has no suitable target at the moment. */
   boolean inject(Kind kind) {
     switch (kind) {
       case CRASH_AFTER_ACK -> faults.armAfterAck(salt);
@@ -156,7 +161,7 @@ final class FaultInjector {
     return true;
   }
 
-  /** Damages batches of most replicas at once, or one log beyond mending. */
+  /** Corrupts single batches on most replicas at once, or one log beyond repair. */
   private void damageLog(SimulatedNode node, PartitionId partition) {
     if (salt.happens(0.5)) {
       for (SimulatedNode each : sim.nodes()) {
@@ -211,7 +216,7 @@ final class FaultInjector {
     return true;
   }
 
-  /** To some other brokers; or what is under way is given up. */
+  /** Moves a random partition to random brokers, or cancels its reassignment. */
   private boolean reassign() {
     List<PartitionId> ids = List.copyOf(sim.invariants.image().partitions().keySet());
     if (ids.isEmpty()) {
@@ -273,7 +278,7 @@ final class FaultInjector {
     sim.network.cut(other.id, one.id, nanos);
   }
 
-  /** From the other nodes; from the clients, too, or not. */
+  /** Disconnects the node from all other nodes, and sometimes from the clients as well. */
   private void isolate(SimulatedNode node) {
     long nanos = duration();
     sim.network.isolate(node.id, nanos);

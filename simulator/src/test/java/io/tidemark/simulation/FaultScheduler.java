@@ -19,7 +19,14 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Brings the planned faults about, and ends them. */
+/**
+ * Injects a simulation's faults at the steps for which {@link FaultPlan} has planned them. Some
+ * faults then wait here for the worst moment, for example to crash a leader right after it has
+ * acknowledged a write.
+ *
+ * <p>{@link #heal} ends fault injection: it restores the network and disks and restarts crashed
+ * nodes. From then on the simulation is called healed, and the cluster must recover by itself.
+ */
 public final class FaultScheduler {
   /** The topics that faults create begin with this. No workload uses them. */
   static final String UNUSED_TOPIC = "new";
@@ -55,6 +62,7 @@ public final class FaultScheduler {
     this.partitions = new PartitionFaults(sim, this);
   }
 
+  /** Returns whether fault injection has ended. The cluster may still be recovering. */
   boolean isHealed() {
     return healed;
   }
@@ -71,7 +79,7 @@ public final class FaultScheduler {
     return plan;
   }
 
-  /** Brings about what is planned for this step or an earlier one. */
+  /** Schedules the faults that are planned for this step or an earlier one. */
   void due(long step) {
     while (next < plan.size() && plan.get(next).step() <= step) {
       PlannedFault fault = plan.get(next++);
@@ -103,7 +111,9 @@ public final class FaultScheduler {
     crashAfterCommit = salt;
   }
 
-  /** Returns whether there was a controller to overrule. */
+  /**
+   * Starts a {@link RaftFigure8Fault}, and returns false if the quorum is not in a suitable state.
+   */
   boolean overrule(SeededRandom salt) {
     overruled = new RaftFigure8Fault(sim, this, salt);
     return overruled.begin();
@@ -127,7 +137,10 @@ public final class FaultScheduler {
         UNUSED_TOPIC + created++, 1, replicas, 1 + salt.below(replicas), false, "unlimited");
   }
 
-  /** Its process ends; the others see that, or not. In a healed world nothing crashes any more. */
+  /**
+   * Crashes the node, with a power loss if requested. Each other node may or may not notice
+   * promptly. Does nothing after fault injection has ended.
+   */
   void crash(SimulatedNode node, boolean power, SeededRandom salt) {
     if (healed || !node.isUp()) {
       return;
@@ -154,7 +167,9 @@ public final class FaultScheduler {
     }
   }
 
-  /** The others replace it at once, while its clients still reach it. */
+  /**
+   * Isolates a leader and reports it as dead, so that it is replaced while clients still reach it.
+   */
   void depose(SimulatedNode leader, long nanos) {
     sim.network.isolate(leader.id, nanos);
     for (SimulatedNode other : sim.nodes()) {
@@ -182,7 +197,7 @@ public final class FaultScheduler {
         });
   }
 
-  /** It has handed over, and ends. */
+  /** Stops a node that has finished shutting down, and restarts it later. */
   void left(SimulatedNode node) {
     sim.coverage.count("broker-left");
     node.crash();
@@ -240,7 +255,9 @@ public final class FaultScheduler {
         });
   }
 
-  /** The replica that a message really reaches. */
+  /**
+   * Returns the replica that receives a message, which during a fault can be another partition's.
+   */
   SimulatedReplica misdirected(SimulatedBroker broker, PartitionId partition) {
     if (misdirectUntil > sim.now && random.happens(0.4)) {
       for (SimulatedReplica other : broker.replicas()) {
@@ -253,7 +270,7 @@ public final class FaultScheduler {
     return broker.replica(partition);
   }
 
-  /** The message as it arrives: not always as it was sent. */
+  /** Returns the message as it arrives, which during a fault can be with corrupt records. */
   Object damaged(Object message) {
     if (damageUntil <= sim.now || !random.happens(0.3)) {
       return message;
@@ -270,7 +287,10 @@ public final class FaultScheduler {
     return message;
   }
 
-  /** A bit flips in what a checksum covers; the rest of a header is guarded by the transport. */
+  /**
+   * Flips bits in the part of the batches that their checksums cover. The transport protects the
+   * rest.
+   */
   static ByteBuffer damaged(ByteBuffer batches, SeededRandom random) {
     ByteBuffer copy = ByteBuffer.allocate(batches.remaining()).put(batches.duplicate()).flip();
     int start = 0;

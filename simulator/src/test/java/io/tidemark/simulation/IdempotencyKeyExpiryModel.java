@@ -5,19 +5,27 @@ import static io.tidemark.simulation.Simulation.MS;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Says when an idempotency key may have expired, even by the fastest monotonic clock. */
+/**
+ * Decides whether the simulator may accept that a state machine ran a second command with the same
+ * idempotency key. That is correct only if the key's retention has passed on some node's clock.
+ * Simulated clocks drift and jump, so this class measures a key's age by the fastest possible
+ * clock, including all forward jumps.
+ */
 final class IdempotencyKeyExpiryModel {
   static final long SHORT_RETENTION_MS = 2_000;
   private static final double FASTEST_RATE = 1.3;
 
   private final Simulation sim;
 
-  /** By the tag of each command with a key. A restored cluster lacks those of its source. */
+  /**
+   * When each command with a key was sent, by its unique tag. Commands from before a restore are
+   * absent.
+   */
   private final Map<String, Long> sentAt = new HashMap<>();
 
   private long jumped;
 
-  /** Otherwise the retention is longer than any run. */
+  /** Whether keys expire after {@link #SHORT_RETENTION_MS}. Otherwise they outlast any run. */
   boolean areShort;
 
   IdempotencyKeyExpiryModel(Simulation sim) {

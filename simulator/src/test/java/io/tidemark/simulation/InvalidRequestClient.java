@@ -27,7 +27,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** Asks for what nobody should ask for. All of it must be refused, and change nothing. */
+/**
+ * A simulated client that sends the controller and the replicas mostly invalid requests, such as
+ * corrupt or oversized batches, wrong epochs and false broker registrations. It exercises the error
+ * paths and ignores the responses, because the simulator's invariant checks detect any damage.
+ */
 final class InvalidRequestClient {
   private static final long FIRST_PRODUCER = 1L << 40;
   private static final int UNKNOWN_BROKER = 99;
@@ -93,7 +97,7 @@ final class InvalidRequestClient {
     toController(request);
   }
 
-  /** Another directory under the id of a broker that lives. */
+  /** Tries to register another data directory under the ID of a running broker. */
   private void impersonate(int broker, Map<Integer, RegisteredBroker> brokers) {
     RegisteredBroker known = brokers.get(broker);
     if (known != null && !known.fenced() && sim.node(broker).isUp()) {
@@ -144,7 +148,8 @@ final class InvalidRequestClient {
     }
     PartitionId id = random.oneOf(ids);
     if (id.topicId().equals(clients.topicId(TransactionChecker.TOPIC))) {
-      // Some of its writes are valid, and the copiers' output must have only their records.
+      // Some of this client's writes succeed, and would confuse the check of the transactions'
+      // output.
       return;
     }
     int epoch = random.below(8) - 1;

@@ -12,8 +12,13 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The onlooker who sees all disks and processes at once, and judges them by part 7 of
- * docs/internals/protocol.md. Looks only at what a step touched.
+ * Checks the safety of replication and metadata in a simulation, against the numbered invariants in
+ * {@code docs/internals/protocol.md}. Unlike any node, it sees all disks and processes at once, and
+ * so always knows what is committed.
+ *
+ * <p>Simulated replicas and quorum members report each of their steps here, so only what has
+ * changed is checked. This class checks broker registrations and replica placement, and delegates
+ * the rest to {@link QuorumChecker} and one {@link PartitionChecker} per partition.
  */
 public final class InvariantChecker {
   private final Simulation sim;
@@ -59,7 +64,7 @@ public final class InvariantChecker {
     return quorum.of(member.node).imageAt(member, highWatermark);
   }
 
-  /** The process has ended; what its disk lost is not known before it is asked for. */
+  /** Records in the run's hash that the node's process has stopped. */
   void ended(SimulatedNode node) {
     sim.trace.mix(node.id);
   }
@@ -135,7 +140,7 @@ public final class InvariantChecker {
     node.registered(broker.incarnation());
   }
 
-  /** A replica that may have lost records has to get them again before it counts. */
+  /** Checks that a replica which may have lost records is neither in sync nor eligible to lead. */
   private void isNotTrusted(SimulatedNode node, PartitionId id) {
     boolean removed = node.removed().contains(id);
     if (!node.isUnclean() && !removed) {
@@ -155,7 +160,7 @@ public final class InvariantChecker {
         .anyMatch(id -> image.partition(id).leader() == PartitionState.NO_LEADER);
   }
 
-  /** Everything once more, when all is at rest. */
+  /** Verifies all partitions' logs once more, after the cluster has recovered. */
   void atRest() {
     partitions.values().forEach(PartitionChecker::atRest);
   }

@@ -22,7 +22,14 @@ import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** The replicated journal of a simulation, and invariants 60 to 65. */
+/**
+ * Tests the replicated journal, Tidemark's Akka Persistence plugin, in a simulation. It starts
+ * three {@link SimulatedEntities} that compete for the same persistence IDs, and provides the
+ * {@link JournalHistory} against which they check their results.
+ *
+ * <p>After the faults end, it checks that no rejected write was committed (invariant 61), that
+ * every replica's index matches the log (63), and that entities can recover and write again (65).
+ */
 public final class JournalChecker implements Workload {
   /** The last one is in another partition, if the topic has two. */
   static final List<String> ENTITIES = List.of("a", "b", "A0");
@@ -35,7 +42,7 @@ public final class JournalChecker implements Workload {
   /** The writes that must never be committed, with their streams. */
   final Map<String, StreamId> refused = new TreeMap<>();
 
-  /** What the standbys hear of their disks; null for enough space. */
+  /** The "disk full" message that a scenario test makes all replicas see; null for enough space. */
   public String diskFull;
 
   public int pageBytes = 1 << 20;
@@ -83,7 +90,10 @@ public final class JournalChecker implements Workload {
     return histories.computeIfAbsent(id.partition(), it -> newHistory(id)).update();
   }
 
-  /** A stage would swallow the violation, so the next step throws it. */
+  /**
+   * Runs a check inside a future's callback. The future would swallow a violation, so the next step
+   * throws it.
+   */
   void check(Runnable check) {
     try {
       check.run();
@@ -200,7 +210,7 @@ public final class JournalChecker implements Workload {
 
   public <T> T succeed(CompletableFuture<T> call) {
     until(call::isDone);
-    // A failed check is the next step.
+    // A check that failed in a callback is thrown by the next step.
     sim.step();
     try {
       return call.join();

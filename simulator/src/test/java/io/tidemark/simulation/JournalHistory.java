@@ -25,8 +25,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What the committed log of a partition says about each stream. It follows no link and no
- * keep-from, and it checks that each number is stored once (invariant 60).
+ * Computes from one partition's committed log what the replicated journal must return to entities,
+ * as the reference for the simulator's checks. It keeps every version of every stream, which is one
+ * entity's events, snapshots or durable state.
+ *
+ * <p>It replays the uncompacted records in order and ignores the journal's indexes and compaction
+ * headers, so that it does not share their bugs. It also checks that no write is stored twice and
+ * that sequence numbers have no unexplained gaps (invariant 60).
  */
 public final class JournalHistory {
   /**
@@ -115,7 +120,7 @@ public final class JournalHistory {
         .add(new Version(record.offset(), head, items));
   }
 
-  /** Returns the new highest number. */
+  /** Applies the record to {@code items}, and returns the stream's new highest sequence number. */
   private long apply(StreamId id, Record record, long highest, SortedMap<Long, String> items) {
     JournalRecord value = JournalRecord.decode(record.value());
     if (value instanceof JournalRecord.LargeValueCommit large) {
@@ -179,7 +184,10 @@ public final class JournalHistory {
     return UTF_8.decode(payload.bytes().duplicate()).toString().strip();
   }
 
-  /** A simulated writer tells in the timestamp how many numbers it has left out. */
+  /**
+   * Returns how many sequence numbers the writer skipped, which simulated writers store in the
+   * timestamp.
+   */
   static long gapBefore(StoredEvent event) {
     return event.timestamp();
   }

@@ -15,15 +15,19 @@ import io.tidemark.simulation.engine.SeededRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads the journal's first partition in its order, behind a hold, as an outbox does. It must find
- * each write after its first hold, however far the deletions are ahead, but no purged one
- * (invariant 64).
+ * Imitates an outbox, which publishes entities' events to a topic, by reading the first partition
+ * of the simulated journal in log order. Like an outbox, it sets a compaction limit (a "hold" in
+ * the code) at its position, so that unread events are kept.
+ *
+ * <p>It must see every write after its first limit, even if the entity has since deleted those
+ * events, except for the writes of entities that were purged, that is, completely erased (invariant
+ * 64).
  */
 public final class JournalTailReader {
   private final Simulation sim;
   final SimulatedJournalClient port;
 
-  /** −1 until its first hold is committed. */
+  /** The end of the log when the first compaction limit was committed; −1 before that. */
   private long heldSince = -1;
 
   private LogPosition position = LogPosition.START;

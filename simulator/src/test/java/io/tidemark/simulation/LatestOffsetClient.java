@@ -10,8 +10,10 @@ import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 
 /**
- * Asks for latest offsets, as who measures lag does. It stays with the leaders that it knows until
- * one of them answers with an error.
+ * A simulated client that keeps asking for the latest offsets of a topic, as a lag monitor does. It
+ * keeps using the leaders that it knows until one returns an error. It therefore also reaches
+ * replaced leaders, and {@link ResponseChecker} verifies that they do not return an outdated
+ * offset.
  */
 final class LatestOffsetClient {
   private final SimulatedClients clients;

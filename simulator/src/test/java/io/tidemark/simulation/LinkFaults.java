@@ -18,11 +18,18 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * The faults of the profile {@code links}. They come one at a time, so it is known which nodes are
- * sick. Invariant 16b: no other node ends, and one broken link ends only one of its two nodes.
+ * Checks that entity failover never shuts down a healthy node, in the simulator's profile {@code
+ * links}. Failover may shut down an unreachable node so that others can take over its sharded
+ * entities, and a wrong choice would turn a small network problem into an outage.
+ *
+ * <p>This class injects one {@link Episode} at a time, such as a broken link between two nodes, so
+ * it knows which nodes are affected. No other node may shut down, and a broken link may cost only
+ * one of its two nodes (invariant 16b).
  */
 public final class LinkFaults {
-  /** What happens. */
+  /**
+   * A kind of fault. The cluster must recover completely from each episode before the next begins.
+   */
   public enum Episode {
     BROKEN_LINK,
     BROKEN_LINKS_OF_ONE_NODE,
@@ -93,7 +100,9 @@ public final class LinkFaults {
     return sim.mix.has(SimulationFeature.LINKS);
   }
 
-  /** The node stays down until the episode is over. */
+  /**
+   * Checks that this node was allowed to shut down, and keeps it down until the episode is over.
+   */
   void ends(SimulatedNode node) {
     if (!sick.contains(node) || mayEnd-- <= 0) {
       throw new InvariantViolation(
@@ -117,7 +126,7 @@ public final class LinkFaults {
     awaitOneEnd();
   }
 
-  /** It still reaches the controller. */
+  /** Disconnects one node from all others except the active controller. */
   private void breakLinksOfOne() {
     List<SimulatedNode> others = new ArrayList<>(followers());
     SimulatedNode node = others.remove(random.below(others.size()));
@@ -142,7 +151,7 @@ public final class LinkFaults {
     pass(nanos);
   }
 
-  /** As when the machine of all nodes stands still, or a cluster of one node does. */
+  /** Pauses all nodes together, as when their common host is suspended. */
   private void pauseAll() {
     long until = sim.now + random.below(2 * STABLE);
     sim.nodes().forEach(node -> node.pausedUntil = until);
@@ -154,7 +163,7 @@ public final class LinkFaults {
     }
   }
 
-  /** As when a switch restarts. The nodes return one after the other. */
+  /** Disconnects all nodes, as when a switch restarts, and reconnects them one after the other. */
   private void outage() {
     long nanos = STABLE + random.below(3 * STABLE);
     long spread = random.below(2 * STABLE / 3);
@@ -184,7 +193,9 @@ public final class LinkFaults {
     pass(nanos);
   }
 
-  /** They lose power, so nobody sees their processes end. Only one returns at first. */
+  /**
+   * Two voters lose power, so no other node sees their processes exit. Only one returns at first.
+   */
   private void loseTwoVoters() {
     List<SimulatedNode> lost = some(2, voters());
     lost.forEach(SimulatedNode::losePower);

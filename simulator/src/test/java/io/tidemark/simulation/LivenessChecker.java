@@ -11,7 +11,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Invariant 15: what has to come true when nothing fails any more. */
+/**
+ * Decides whether a simulated cluster has recovered after fault injection has ended (invariant 15).
+ * The safety checks alone would accept a cluster that is stuck forever.
+ *
+ * <p>Recovery means that there is an active controller, all surviving brokers are in service with
+ * the latest metadata, every partition with an electable replica has a leader and all replicas in
+ * sync, and no {@link Workload} is still waiting.
+ */
 final class LivenessChecker {
   private static final int LOOK_EVERY = 25;
 
@@ -22,12 +29,14 @@ final class LivenessChecker {
     this.sim = sim;
   }
 
-  /** Looks now and then. */
+  /**
+   * Returns whether the cluster has recovered. To save time, only every 25th call really checks.
+   */
   boolean isReached() {
     return ++calls % LOOK_EVERY == 0 && missing() == null;
   }
 
-  /** What is not as it should be; null when all is. */
+  /** Describes the first thing that has not recovered yet, or returns null. */
   String missing() {
     if (sim.scheduler.awaits(VirtualTimeScheduler.Kind.FAULT)) {
       return "a fault that began before the healing is not over";
@@ -104,7 +113,7 @@ final class LivenessChecker {
     if (leader == null || !leader.core().isLeader()) {
       return sim.node(state.leader()) + " does not lead: " + state;
     }
-    // The last one with the records is kept as it is.
+    // A damaged log is kept if no intact in-sync replica can replace it.
     boolean canBeFilled = whole.stream().anyMatch(state.isr()::contains);
     if (canBeFilled && whole.size() < state.replicas().size()) {
       return "not all damaged logs are filled again: " + state;

@@ -8,7 +8,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What an onlooker knows of one log: all that was ever committed, and which batches ever were. */
+/**
+ * The simulator's independent record of every batch that was committed in one partition or in the
+ * metadata log. Comparing replicas only with each other would miss a record that all of them have
+ * lost, so replicas and client responses are compared with this record instead.
+ *
+ * <p>It grows whenever a leader advances the high watermark, and keeps batches that retention or
+ * compaction has removed. It forgets batches only in {@link #restart}, after an event that is
+ * allowed to lose data, such as an unclean election.
+ */
 final class LogOracle {
   private final List<SimulatedBatch> committed = new ArrayList<>();
   private final Map<Long, Long> chains = new HashMap<>();
@@ -19,7 +27,7 @@ final class LogOracle {
   /** Runs when an unclean leader has replaced the log. */
   Runnable onRestart = () -> {};
 
-  /** The highest high watermark that ever was. */
+  /** Returns the offset after the last committed record. */
   long end() {
     return end;
   }
@@ -83,7 +91,7 @@ final class LogOracle {
     return committed;
   }
 
-  /** Takes what this log holds up to there as committed. */
+  /** Records the log's batches below the high watermark as committed. */
   void commit(SimulatedLog log, long highWatermark) {
     verify(log, end, "1", log.partition());
     for (int index = log.indexOf(end); index < log.batches().size(); index++) {
@@ -156,7 +164,7 @@ final class LogOracle {
     return low;
   }
 
-  /** The log has to hold what was committed below that offset, as far as its own start lets it. */
+  /** Checks that the log contains all committed batches between its start offset and the limit. */
   void verify(SimulatedLog log, long limit, String invariant, Object holder) {
     long to = Math.min(limit, end);
     long from = Math.max(log.verified, log.state().startOffset());
@@ -177,7 +185,10 @@ final class LogOracle {
     log.verified = to;
   }
 
-  /** The store may have erased any of the deleted records of a first batch. */
+  /**
+   * Compares two batches, ignoring records below the log's start, which the object store may have
+   * erased.
+   */
   private static boolean isSameIn(SimulatedLog log, SimulatedBatch one, SimulatedBatch other) {
     long start = log.state().startOffset();
     return one.isSame(other)
@@ -185,7 +196,10 @@ final class LogOracle {
             .isSame(SimulatedBatch.of(BatchRewriter.emptiedBelow(other.batch(), start), 0));
   }
 
-  /** The same offset in the same epoch has the same log before it, wherever it is. */
+  /**
+   * Checks log matching: logs with a batch at the same offset and epoch must be identical up to
+   * that batch.
+   */
   void inspect(SimulatedLog log, Object holder) {
     for (; log.inspected < log.batches().size(); log.inspected++) {
       SimulatedBatch batch = log.batches().get(log.inspected);

@@ -28,7 +28,15 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The machines of a simulation: their settings, their callers, and invariants 40 to 44. */
+/**
+ * Tests replicated state machines in a simulation. It draws their settings, starts three {@link
+ * CheckedMachineClient}s, and provides the {@link MachineHistory} against which those clients check
+ * their results.
+ *
+ * <p>The class itself checks that every replica has the committed state and respects its limit of
+ * state machines in memory (invariant 43). After the faults end, all requests must complete, all
+ * timers must fire, and new commands must succeed (invariant 44).
+ */
 public final class MachineChecker implements Workload {
   public static final String TOPIC = TopicName.MACHINES + "tags";
   static final int MACHINES = 4;
@@ -38,13 +46,16 @@ public final class MachineChecker implements Workload {
   private final Map<Integer, MachineHistory> histories = new HashMap<>();
   private final List<CheckedMachineClient> callers = new ArrayList<>();
 
-  /** The highest that a caller has got from each machine, also before a recovery or a restore. */
+  /**
+   * The highest revision that any client has received from each state machine, including before a
+   * forced recovery or a restore.
+   */
   final Map<String, Long> revisions = new HashMap<>();
 
   /** The version of each node's code from its next start on; 1 by default. */
   public final Map<Integer, Integer> versions = new HashMap<>();
 
-  /** So small that snapshots need chunks, and machines leave the heap. */
+  /** The limits are so small that snapshots are frequent and need several chunks. */
   public MachineSettings settings = MachineSettings.DEFAULT.withSnapshots(150, 12);
 
   /** The least growth of a log between two periodic checkpoints. */
@@ -54,7 +65,7 @@ public final class MachineChecker implements Workload {
   RoundPacerSettings pacing = RoundPacerSettings.DEFAULT;
   private int fetchBytes = 1 << 20;
 
-  /** What a command or a query takes, and what all have taken. */
+  /** The virtual time that each command or query takes. {@code work} is the total so far. */
   public long handlerNanos;
 
   long work;
@@ -67,7 +78,10 @@ public final class MachineChecker implements Workload {
     this.keyAges = new IdempotencyKeyExpiryModel(sim);
   }
 
-  /** Before the nodes start. The journal has the same sessions and fetches. */
+  /**
+   * Draws random settings before the nodes start. Those for sessions and fetches also apply to the
+   * journal.
+   */
   void drawSettings(SeededRandom random) {
     if (!sim.mix.hasTinyLimits()) {
       return;
@@ -148,7 +162,10 @@ public final class MachineChecker implements Workload {
     return state != null && state.leader() >= 0;
   }
 
-  /** Invariant 43. */
+  /**
+   * Checks that a replica has neither diverged nor too many state machines in memory (invariant
+   * 43).
+   */
   void ticked(SimulatedNode node, StandbyStatus status) {
     MachinesStatus machines = (MachinesStatus) status.state();
     if (machines.divergences() > 0) {

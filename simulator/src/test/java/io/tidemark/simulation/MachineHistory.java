@@ -14,8 +14,12 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The committed events of one partition, from the log as it was written. It shares no code with the
- * runtime, and checks invariant 40: each command and timer runs once, in its caller's order.
+ * Replays one partition's committed, uncompacted log to compute every state that the simulator's
+ * state machines have had. Clients compare their replies with these states. The class shares no
+ * code with Tidemark's state machine runtime, so that it cannot share its bugs.
+ *
+ * <p>While replaying, it checks that no command or timer runs twice, and that each client's
+ * commands run in the order in which they were sent (invariant 40).
  */
 public final class MachineHistory {
   /** A machine's state from an offset on. */

@@ -4,7 +4,12 @@ import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.simulation.engine.SeededRandom;
 
-/** A team that rolls two releases of its machines forwards and back, and ends with the second. */
+/**
+ * Simulates rolling deployments and rollbacks of an application's state machine code, by restarting
+ * random nodes with version 1 or 2. Version 2 has commands and events that version 1 cannot read,
+ * so this tests replicas that run different releases. After the faults end, all nodes get version
+ * 2, so that all remaining work can finish.
+ */
 final class MachineReleaseWorkload implements Workload {
   private final Simulation sim;
 
@@ -41,7 +46,10 @@ final class MachineReleaseWorkload implements Workload {
     }
   }
 
-  /** The other workloads expect no crash after the healing. */
+  /**
+   * Switches to version 2 without a crash, which the other workloads do not expect after the faults
+   * end.
+   */
   private void finish(SimulatedNode node) {
     sim.machines.versions.put(node.id, 2);
     if (node.isUp()) {

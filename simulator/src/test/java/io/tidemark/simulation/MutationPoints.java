@@ -58,7 +58,12 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * What the shells do for the cores, done right. A mutant overrides one thing, and does it wrong.
+ * The hooks through which a deliberate bug, called a mutant, is built into a simulation to prove
+ * that the checks detect it.
+ *
+ * <p>The simulated nodes call these methods to create Tidemark's components and to pass inputs and
+ * effects between them. This base class behaves correctly, and a mutant overrides methods to break
+ * one rule, so the bugs stay out of the production code. The enum {@code Mutant} lists them.
  */
 public class MutationPoints {
   public ReplicaCore replica(
@@ -129,7 +134,10 @@ public class MutationPoints {
     return task.run(source, folder, now);
   }
 
-  /** When a replica learns of an upload that takes this long. */
+  /**
+   * Returns the delay until a replica learns that its upload has succeeded, given the upload's
+   * duration.
+   */
   public long uploadIsAnswered(long afterNanos) {
     return afterNanos;
   }
@@ -198,7 +206,7 @@ public class MutationPoints {
     standby.runtime.ask(request, answer);
   }
 
-  /** Takes the answer to one attempt of a request. */
+  /** Returns the callback that receives the response to one attempt of a request. */
   public <A> Consumer<A> attempt(Object sender, long requestId, Consumer<A> answer) {
     return answer;
   }

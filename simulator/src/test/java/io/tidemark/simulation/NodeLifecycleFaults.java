@@ -26,9 +26,18 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.IntPredicate;
 
-/** Nodes that join, drain, die for good or return from old copies, and the forced recovery. */
+/**
+ * Changes the membership of a simulated cluster: nodes join, are drained, fail permanently, or
+ * restart from an outdated copy of their disk. It also performs a forced recovery, in which an
+ * operator rebuilds the controller quorum from one surviving node and accepts the loss of data.
+ *
+ * <p>After the faults end, it checks that the controller has by itself moved replicas and quorum
+ * votes off dead and drained nodes, and has added those that were missing.
+ */
 public final class NodeLifecycleFaults implements Workload {
-  /** The last one has no storage. With one node dead and one drained, three are left. */
+  /**
+   * The last node stores no replicas. With one node dead and one drained, three are left that do.
+   */
   static final int NODES = 6;
 
   static final int FIRST_NODES = 4;
@@ -164,7 +173,10 @@ public final class NodeLifecycleFaults implements Workload {
     return true;
   }
 
-  /** Waits until all other nodes have seen the disk later: no protocol can notice a copy before. */
+  /**
+   * Puts the old copy back once all other nodes have seen a newer state of the disk. Before that,
+   * no protocol could detect the copy.
+   */
   private void restoreLater(
       SimulatedNode node,
       UUID directory,
@@ -302,8 +314,9 @@ public final class NodeLifecycleFaults implements Workload {
   }
 
   /**
-   * Old voters that reach only each other do form a quorum, and nothing can prevent that. So they
-   * reach each other only after both have heard from the new generation.
+   * Returns whether to block requests between two nodes from before a forced recovery. Old voters
+   * that reach only each other would form a quorum, which no protocol can prevent, so they stay
+   * apart until both have heard of the recovery.
    */
   boolean keepsApart(SimulatedNode one, SimulatedNode other) {
     return isRecovered

@@ -17,8 +17,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The invariants of one partition. An unclean election may lose records: from then on the new
- * leader's log is what has to be kept. Replicas that have not joined it yet are not judged.
+ * Checks the replication of one simulated partition after each step of a replica and each decision
+ * of the controller. For example, each epoch has one leader, a leader's high watermark never
+ * decreases, and every in-sync replica has all committed records, which a {@link LogOracle}
+ * remembers.
+ *
+ * <p>An unclean election is allowed to lose records, so the new leader's log then becomes the
+ * reference. Other replicas' logs are compared with it once they have followed the new leader.
  */
 final class PartitionChecker {
   private final Simulation sim;
@@ -49,7 +54,7 @@ final class PartitionChecker {
     return state;
   }
 
-  /** Whether committed records may be gone, with the leave of the topic. */
+  /** Returns whether an unclean election may legitimately have lost committed records. */
   boolean wasUnclean() {
     return history > 0 || uncleanBeforeRestore;
   }
@@ -324,7 +329,7 @@ final class PartitionChecker {
     }
   }
 
-  /** All replicas are the same, and what is committed is what was ever committed. */
+  /** Compares the whole log of every in-sync replica with the committed records. */
   void atRest() {
     if (undecided || state == null || state.leader() == PartitionState.NO_LEADER) {
       return;

@@ -14,7 +14,12 @@ import io.tidemark.simulation.plan.SimulationFeature;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Faults of one partition, while all others of the same brokers are well. */
+/**
+ * Injects faults that target a single simulated partition and need precise timing. It can drop the
+ * partition's fetches while the brokers otherwise stay healthy, provoke an unclean election by
+ * crashing the last in-sync replica, and deliver a leader's request to change the in-sync replicas
+ * a second time after the controller has rejected it.
+ */
 final class PartitionFaults {
   static final int ALL = -1;
 
@@ -102,8 +107,8 @@ final class PartitionFaults {
   }
 
   /**
-   * A follower is to join, and is taken for dead for a moment. One copy of the leader's proposal
-   * arrives then, another one when the follower is eligible again.
+   * When a leader proposes adding a follower to the ISR, briefly reports that follower as dead. One
+   * copy of the proposal arrives then, and another when the follower is eligible again.
    *
    * @return whether this fault delivers the proposal
    */

@@ -9,7 +9,12 @@ import io.tidemark.simulation.engine.VirtualTimeScheduler;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A fault that the healing leaves. It shows each retry that can never succeed. */
+/**
+ * Injects a fault that remains after a simulation's other faults have ended: slow reads, slow
+ * flushes, a slow network link or a dead node. The workloads must still succeed. This finds bugs
+ * that temporary faults hide, such as a request that always times out and starts over just before
+ * its response arrives.
+ */
 public final class PermanentFault {
   public static final List<String> COVERAGE =
       List.of(
@@ -63,8 +68,8 @@ public final class PermanentFault {
   }
 
   /**
-   * A node or a link fails last: only a whole cluster promises to bear that, and it is never whole
-   * again.
+   * Kills a node or slows a link, and checks that the workloads still succeed. This comes last,
+   * because only a fully recovered cluster is guaranteed to tolerate it.
    */
   void finish() {
     if (!hitsDisks()) {
@@ -74,7 +79,7 @@ public final class PermanentFault {
         return;
       }
       strike(spare.remove(random.below(spare.size())), random.oneOf(spare));
-      // Once during the fail-over, and once after it.
+      // Once during the failover, and once after it.
       sim.workloads.forEach(Workload::probe);
       sim.workloads.forEach(Workload::probe);
     }

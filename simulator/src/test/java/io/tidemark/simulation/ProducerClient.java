@@ -19,7 +19,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Writes numbered records to one topic, and keeps the receipts. */
+/**
+ * A simulated application that writes uniquely numbered records to one topic through the real
+ * producer logic. With {@code acks=all}, it remembers the offset of each acknowledged record, so
+ * that the end of the run can verify that none was lost or moved.
+ */
 final class ProducerClient implements SimProducer.Shell {
   private static final long TICK = 40 * MS;
 
@@ -112,7 +116,7 @@ final class ProducerClient implements SimProducer.Shell {
     return (long) number << 40 | token;
   }
 
-  /** While anything is on its way. */
+  /** Keeps the producer's timer running while it has unfinished records. */
   private void tick() {
     if (ticking || core.isIdle()) {
       return;
@@ -145,7 +149,9 @@ final class ProducerClient implements SimProducer.Shell {
         });
   }
 
-  /** As it comes off the wire: the bytes of that moment, in memory of its own. */
+  /**
+   * Copies the request's bytes, as the network would, so that sender and receiver share no buffer.
+   */
   static ProduceRequest received(ProduceRequest sent) {
     ByteBuffer own = ByteBuffer.allocate(sent.batches().remaining());
     own.put(sent.batches().duplicate()).flip();

@@ -17,7 +17,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
-/** Invariant 13: one leader per epoch, and nothing that was committed is lost. */
+/**
+ * Checks the safety of the controller quorum in a simulation (invariant 13): each epoch has one
+ * leader, a record is committed only when a majority has flushed it, no committed record is lost,
+ * and voters change one at a time. It also computes the committed metadata that the other checks
+ * use.
+ *
+ * <p>When an operator rebuilds the quorum from one surviving node (a forced recovery), a new
+ * instance takes over from that node's log. The old instance keeps checking nodes that still have
+ * the old log.
+ */
 final class QuorumChecker {
   private final InvariantChecker invariants;
   private final Simulation sim;
@@ -28,7 +37,7 @@ final class QuorumChecker {
   private final Set<List<Voter>> sets;
   private MetadataImage first = MetadataImage.EMPTY;
 
-  /** The watch of the generation before a forced recovery; null without one. */
+  /** The checker of the quorum before a forced recovery; null if there was none. */
   private QuorumChecker older;
 
   private boolean isReplaced;
@@ -48,7 +57,10 @@ final class QuorumChecker {
     this.sets = sets;
   }
 
-  /** The watch of the next generation, which begins with the survivor's log. */
+  /**
+   * Returns the checker for the quorum after a forced recovery, which begins with the survivor's
+   * log.
+   */
   QuorumChecker recovered(SimulatedLog log, MetadataImage image) {
     QuorumChecker next = new QuorumChecker(sim, invariants, disks, sets);
     isReplaced = true;
@@ -59,14 +71,19 @@ final class QuorumChecker {
     return next;
   }
 
-  /** The watch of the generation that has written the node's log. */
+  /**
+   * Returns the checker of the quorum that wrote the node's log, before or after a forced recovery.
+   */
   QuorumChecker of(SimulatedNode node) {
     return older != null && node.metadata().state().startOffset() < first.nextOffset()
         ? older
         : this;
   }
 
-  /** Of wiped ones too: what they acknowledged, they had. */
+  /**
+   * Registers a disk. Wiped disks stay registered, because their earlier acknowledgements still
+   * count.
+   */
   void newDisk(UUID directory, SimulatedLog metadata) {
     disks.put(directory, metadata);
   }
@@ -146,7 +163,7 @@ final class QuorumChecker {
     sets.add(recorded);
   }
 
-  /** Any two sets in a row have a majority in common when they differ in one voter. */
+  /** Checks that only one voter changes, which guarantees that old and new majorities overlap. */
   private void changedByOne(SimulatedQuorumMember member, List<Voter> next) {
     boolean one =
         sets.stream()
@@ -200,7 +217,9 @@ final class QuorumChecker {
     }
   }
 
-  /** The fold of what is committed below: the same for everyone, so it is made once. */
+  /**
+   * Returns the committed metadata below the high watermark, which is computed once for all nodes.
+   */
   MetadataImage imageAt(SimulatedQuorumMember member, long highWatermark) {
     int low = 0;
     int high = oracle.committed().size();

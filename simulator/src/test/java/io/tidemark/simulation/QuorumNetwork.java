@@ -14,7 +14,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The messages of a quorum member on the simulated network. */
+/**
+ * Carries the votes, fetches and other messages of one controller quorum member over the simulated
+ * network, in place of Akka remoting. As on a real node, quorum messages pass the receiver's {@link
+ * QuorumMessageFilter} with the sender's identity, so the simulation also tests the rejection of
+ * other clusters' nodes.
+ */
 record QuorumNetwork(SimulatedQuorumMember shell, SimulatedNode node, Simulation sim)
     implements ControllerPort.Network {
   @Override

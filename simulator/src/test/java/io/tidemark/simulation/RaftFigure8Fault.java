@@ -9,9 +9,13 @@ import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import java.util.List;
 
 /**
- * Figure 8 of the Raft paper: a controller appends what nobody else gets, and crashes; so does the
- * next one. The first one is back, leads again, and copies its old record to a majority; then it
- * crashes, and the second one is back, whose log is newer.
+ * Reproduces figure 8 of the Raft paper in the simulated controller quorum, a sequence that random
+ * faults rarely produce. It loses a committed record if a leader wrongly commits records of an
+ * earlier epoch just because a majority has them.
+ *
+ * <p>Two successive controllers each append a record that no other voter receives, and crash. The
+ * first returns, leads again, copies its old record to a majority, and crashes as soon as it
+ * commits. Then the second returns, whose record has the higher epoch.
  */
 final class RaftFigure8Fault {
   private enum Stage {

@@ -9,8 +9,9 @@ import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.simulation.engine.SeededRandom;
 
 /**
- * Reads committed records from any replica, at any offset. {@link TransactionChecker} checks the
- * answers.
+ * A simulated consumer that fetches with {@code read_committed} from random replicas at random
+ * offsets. {@link TransactionChecker} inspects the responses, which must not expose records of open
+ * or aborted transactions.
  */
 record ReadCommittedClient(SimulatedClients clients) {
   void read() {

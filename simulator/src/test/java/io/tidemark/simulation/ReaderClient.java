@@ -15,7 +15,12 @@ import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.simulation.engine.InvariantViolation;
 import java.util.List;
 
-/** Reads one partition from its start on, from the leader or from one replica. */
+/**
+ * A simulated consumer that reads one partition from its start with the real {@link ReaderCore},
+ * from the leader or from a chosen replica. It checks that it receives the committed records in
+ * order and without gaps, and that its position becomes invalid only through a deletion or an
+ * unclean election (invariant 8).
+ */
 final class ReaderClient {
   private static final long TICK = 150 * MS;
 
@@ -30,10 +35,13 @@ final class ReaderClient {
   private int lastEpoch = -1;
   private boolean seeksStart;
 
-  /** Whether the records that come were served by a replica of the present log. */
+  /**
+   * Whether the latest response can be checked, which it cannot if an unclean election has replaced
+   * its log.
+   */
   private boolean counts;
 
-  /** Whether it was the leader, which compares the epochs. */
+  /** Whether the latest response came from a leader, which validates the reader's last epoch. */
   private boolean compared;
 
   /**
@@ -165,7 +173,7 @@ final class ReaderClient {
     read();
   }
 
-  /** Another replica has it: the leader, unless it is deleted. */
+  /** Checks that the offset may be out of range, and continues at the leader. */
   private void outOfRange(long requestedOffset) {
     sim.coverage.count("reader-out-of-range");
     PartitionId id = new PartitionId(clients.topicId(topic), partition);

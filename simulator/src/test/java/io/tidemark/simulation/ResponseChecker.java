@@ -19,7 +19,12 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Compares the responses to clients with the true state. */
+/**
+ * Checks that what simulated replicas tell producers and consumers agrees with the committed log
+ * ({@link LogOracle}). Correct logs are not enough if a response is wrong. For example, an
+ * acknowledged batch must be at the reported offset, and a reported latest offset must include
+ * everything that was committed before the request.
+ */
 final class ResponseChecker {
   private final Simulation sim;
   private final Map<PartitionId, Map<Long, Long>> values = new HashMap<>();
@@ -28,7 +33,10 @@ final class ResponseChecker {
     this.sim = sim;
   }
 
-  /** As the leader answers: it must be committed, or at least written, where it says. */
+  /**
+   * Checks that an acknowledged batch is written at the reported offset, and committed for {@code
+   * acks=all}.
+   */
   void produced(SimulatedReplica by, ProduceRequest request, ProduceResponse response) {
     PartitionChecker watch = sim.invariants.partition(by.partition);
     if (response.error() != ErrorCode.NONE || request.acks() == Acks.NONE || !watch.isJoined(by)) {
@@ -64,7 +72,10 @@ final class ResponseChecker {
         asked, asked.core().leaderEpoch(), watch.isJoined(asked), watch.oracle().end());
   }
 
-  /** Who starts at the latest offset gets nothing that was committed before it asked. */
+  /**
+   * Checks that the latest offset includes everything that was committed before the request
+   * arrived.
+   */
   void listed(Latest before, ListOffsetsRequest request, ListOffsetsResponse response) {
     PartitionChecker watch = sim.invariants.partition(before.asked().partition);
     if (response.error() == ErrorCode.NONE

@@ -29,8 +29,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Invariant 27. Another cluster, with faults of its own, restores a backup of a simulation. Its
- * invariants begin with what was committed at that instant. Then its clients go on.
+ * Restores a backup of one simulation into a new simulated cluster, which has faults of its own.
+ * The new cluster's checkers start from what was really committed when the backup was taken, so all
+ * the usual checks also test the restore. In addition, transactional producers from before the
+ * restore must be unable to commit (invariant 27).
+ *
+ * @param source the simulation that took the backup
+ * @param cut the backup's manifest
+ * @param moment what was committed when the backup was taken
  */
 public record RestoredCluster(Simulation source, BackupManifest cut, BackupChecker.Moment moment) {
 
@@ -46,7 +52,8 @@ public record RestoredCluster(Simulation source, BackupManifest cut, BackupCheck
 
   public static RestoredCluster of(Simulation source, Backup backup) {
     BackupManifest cut = source.backups.catalog(false).read(backup);
-    // The oracles know only states that the cluster has had.
+    // A backup that reuses partitions of an older one shows no single instant, so it cannot be
+    // checked.
     return cut.older().isEmpty()
             && source.shape.topics().stream()
                 .allMatch(it -> cut.metadata().topicsByName().containsKey(it.name()))
@@ -54,7 +61,10 @@ public record RestoredCluster(Simulation source, BackupManifest cut, BackupCheck
         : null;
   }
 
-  /** None if an operator's call restores it. That works only at the level of a new cluster. */
+  /**
+   * Returns the nodes' restore settings, or none if an operator's request starts the restore. Such
+   * a request works only for a backup with the new cluster's feature level.
+   */
   RestoreOrder order() {
     Backup backup = cut.backup();
     return source.mix.has(SimulationFeature.UPGRADES) || backup.id() % 2 == 0

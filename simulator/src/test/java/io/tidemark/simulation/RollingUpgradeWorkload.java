@@ -16,8 +16,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * An operator who upgrades nodes, rolls them back, raises the level and uses a new feature, all in
- * any order. Also invariants 57 to 59.
+ * Simulates an operator who upgrades nodes to a new Tidemark build, rolls them back, raises the
+ * feature level and uses a new feature, in random order. The feature level is the cluster-wide
+ * number that determines which formats nodes may write.
+ *
+ * <p>It checks that no record is committed before the level permits it (invariant 57), that every
+ * registered node supports the level (58), and that no node is refused although it supports the
+ * level (59).
  */
 public final class RollingUpgradeWorkload implements Workload {
   static final BuildVersion OLD = new BuildVersion("old", 1, 1);
@@ -43,7 +48,10 @@ public final class RollingUpgradeWorkload implements Workload {
   /** What each process really runs, by the lower half of its incarnation. */
   private final Map<Long, BuildVersion> processes = new HashMap<>();
 
-  /** A forced recovery may undo it, but a node's disk can still have the former metadata. */
+  /**
+   * The highest level ever committed. A forced recovery can lower the level while old disks still
+   * have it.
+   */
   private int highestLevel;
 
   RollingUpgradeWorkload(Simulation sim, SeededRandom random) {
@@ -85,7 +93,7 @@ public final class RollingUpgradeWorkload implements Workload {
         });
   }
 
-  /** A request to pause them may still be on its way. */
+  /** Keeps resuming reassignments, because a request to pause them may still be in flight. */
   private void resumeMoves() {
     if (sim.invariants.image().settings().areMovesPaused()) {
       sim.clients.askController(ControllerRequest.AlterSettings.pauseMoves(false), answer -> {});
@@ -124,7 +132,10 @@ public final class RollingUpgradeWorkload implements Workload {
     }
   }
 
-  /** Returns whether the node can apply this metadata. If not, it ends. */
+  /**
+   * Returns whether the node's build supports this metadata. If not, the node restarts with the new
+   * build.
+   */
   boolean mayApply(SimulatedNode node, MetadataImage image) {
     boolean fits = image.versions().level().number() <= node.build.maxLevel();
     if (!fits) {

@@ -18,11 +18,14 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Invariant 53. Another cluster runs on the same network and store, and the first one must keep all
- * its invariants. The second one has run at the first one's addresses, so its metadata names them.
+ * Starts a second cluster on a simulation's network and object store, to check that it cannot harm
+ * the first (invariant 53). This happens in practice when addresses are reused, or when production
+ * disks are cloned for a test.
  *
- * <p>A copy is a replay of the same seed up to this step. So it has the same disks, and clients
- * that go on writing.
+ * <p>The second cluster is either unrelated (a "stranger") or a clone (a "copy"), which is made by
+ * replaying the same seed up to the current step. In both cases, its metadata still names the first
+ * cluster's addresses, so it sends messages there. The first cluster must keep all its invariants,
+ * and a clone must not change its backups.
  */
 public final class SecondCluster {
   public static final List<String> COVERAGE =
@@ -66,7 +69,10 @@ public final class SecondCluster {
         isWanted ? sim.mix.steps() / 4 + random.below(sim.mix.steps() / 2) : Long.MAX_VALUE;
   }
 
-  /** Not before all voters have registered: until then, the cluster does not know their places. */
+  /**
+   * Starts the second cluster at its planned step, but not before the first knows all its voters'
+   * addresses.
+   */
   void startIfDue() {
     if (sim.trace.steps() < startStep
         || !sim.nodes().stream()
@@ -104,7 +110,7 @@ public final class SecondCluster {
       sim.faults.crash(sim.node(stays), false, random);
       sim.faults.restartAfter(sim.node(stays), random.below(1_500 * MS));
     }
-    // Without a mark, the folder has no owner yet, and either cluster may take it.
+    // Without a fencing token, the folder has no owner yet, and either cluster may take it.
     mark = topMark();
     second.second.sharesFolder = isCopy && mark != null;
     markedAt = sim.now;
@@ -164,7 +170,7 @@ public final class SecondCluster {
     return second;
   }
 
-  /** As a tester does. */
+  /** Keeps deleting records in the second cluster, as someone experimenting with a clone might. */
   private static void deleteRecords(Simulation second) {
     MetadataImage image = second.invariants.image();
     image.partitionsOf(ClusterTopology.RECORDS + 0).forEach(second.clients::deleteRecords);
@@ -177,7 +183,10 @@ public final class SecondCluster {
         .top();
   }
 
-  /** This cluster writes or deletes an object. A copy may only leave notes. */
+  /**
+   * Notes that this cluster writes or deletes an object. A clone may only announce itself or claim
+   * the folder.
+   */
   void changes(String name) {
     if (sharesFolder && name.contains("/writer/rival-")) {
       other.coverage.count("copy-fenced");
@@ -186,7 +195,10 @@ public final class SecondCluster {
     }
   }
 
-  /** A copy would rightly take the folder of an original that stays silent, so it ends before. */
+  /**
+   * Checks that the clone has changed no backup. Stops the clone if the original no longer renews
+   * its fencing token, because the clone could then rightly take over the folder.
+   */
   private void watchFolder() {
     if (other.second.changed != null) {
       throw new InvariantViolation("53", "a copy has changed " + other.second.changed);

@@ -14,9 +14,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A model of one process's part in Akka Cluster. It gossips with each member that it reaches in
- * both directions, so its observations also arrive where a link is broken. It removes a member that
- * is down when all others know that and are reachable. That member's entities move then.
+ * A simplified model of one node's Akka Cluster membership, which entity failover depends on but
+ * which cannot itself run in the simulator. It models joining, failure detection, gossip and
+ * downing.
+ *
+ * <p>Members gossip when they reach each other in both directions, so news also travels around a
+ * broken link. A downed member is removed once all others know of the downing and are reachable.
+ * That is when Cluster Sharding would start its entities elsewhere.
  */
 final class SimulatedAkkaMember {
   private static final long FAILURE_DETECTOR = 1_000 * MS;

@@ -30,8 +30,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Runs a replica's real uploads and remote reads against a store that delays, fails, and loses
- * answers. A write may arrive long after its sender has given up or died.
+ * Runs a simulated replica's uploads to the object store and its reads of tiered records, using the
+ * real code. It makes the store slow, fails requests and loses responses. As with S3, an upload can
+ * take effect long after its sender has given up or crashed.
  */
 final class SimulatedArchiver {
   private final SimulatedReplica replica;
@@ -105,7 +106,10 @@ final class SimulatedArchiver {
     }
   }
 
-  /** Days pass within seconds, so that daily bases happen. */
+  /**
+   * Returns a clock on which days pass within seconds, so that the daily uploads of compacted logs
+   * happen.
+   */
   private long wallClockMs() {
     return sim.now / MS * 50_000;
   }

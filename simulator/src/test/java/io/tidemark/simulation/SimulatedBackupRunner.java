@@ -20,7 +20,12 @@ import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The work on backups of an active controller: does what its core wants, as its actor does. */
+/**
+ * Runs the real {@link BackupCore}, which coordinates backups and restores, on the active
+ * controller of a simulation. It takes the place of that core's actor, and connects it to the
+ * simulated network, clocks and object store. It occasionally replaces a partition leader in the
+ * middle of a backup, which the core must notice.
+ */
 final class SimulatedBackupRunner implements BackupPort {
 
   private final SimulatedQuorumMember quorum;
@@ -109,7 +114,10 @@ final class SimulatedBackupRunner implements BackupPort {
     ask(broker, requestId, request);
   }
 
-  /** The broker loses its leaderships during a hold, and learns it only afterwards. */
+  /**
+   * Makes the broker lose its leaderships while a backup pauses commits, and learn of it only
+   * afterwards.
+   */
   private void replaceUnnoticed(int broker) {
     sim.network.hold(
         it ->

@@ -37,7 +37,12 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** A process's broker: does what its core wants done, as the actor around it does. */
+/**
+ * Runs the real {@link BrokerCore} on a simulated node, in place of the broker's actor. It passes
+ * metadata changes and timer ticks to the core and executes the resulting effects, such as sending
+ * a heartbeat or starting a {@link SimulatedReplica}. An instance lasts for one process: a restart
+ * creates a new one, whereas the disk survives in {@link SimulatedNode}.
+ */
 public final class SimulatedBroker {
   private static final long TICK = 100 * MS;
 
@@ -50,7 +55,7 @@ public final class SimulatedBroker {
   private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
   private final Set<PartitionId> quarantining = new HashSet<>();
 
-  /** How to send a copy of what was last asked of the controller about a partition. */
+  /** For each partition, an action that sends a delayed duplicate of its last ISR proposal. */
   private final Map<PartitionId, Runnable> proposed = new HashMap<>();
 
   /** Null where nothing needs a lease. */
@@ -141,7 +146,7 @@ public final class SimulatedBroker {
     return core;
   }
 
-  /** Of all replicas of this process. */
+  /** Returns the throttle that all replicas of this process share. */
   ReplicationThrottle throttle() {
     return throttle;
   }
@@ -383,7 +388,10 @@ public final class SimulatedBroker {
         viewDeliveredAt - sim.now, Kind.LOCAL, view.state(), () -> viewsInFlight.remove().run());
   }
 
-  /** One whose log failed finds out what the disk really holds. */
+  /**
+   * Returns the partition's replica, and starts it if necessary. A failed log is first recovered
+   * from the disk.
+   */
   private SimulatedReplica running(PartitionId partition) {
     SimulatedReplica replica = replicas.get(partition);
     if (replica != null && !replica.isStopped()) {

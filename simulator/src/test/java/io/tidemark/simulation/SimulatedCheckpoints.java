@@ -9,7 +9,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
 
-/** Stores a standby's checkpoint beside its simulated log, in the format of the real file. */
+/**
+ * Keeps a simulated replica's checkpoint in memory, in the format of the real file. A checkpoint
+ * saves the state that was derived from a log, so that a restart need not replay all of it. Random
+ * runs sometimes pretend that the checkpoint is missing, so that they also test a full replay.
+ */
 public final class SimulatedCheckpoints implements CheckpointStore {
   private final SimulatedStandby standby;
 

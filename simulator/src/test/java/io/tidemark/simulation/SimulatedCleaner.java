@@ -10,7 +10,11 @@ import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 
-/** Runs the steps of a replica's real cleaner, as the replica's actor does. */
+/**
+ * Compacts a simulated replica's log by running the real {@link LogCleaner} step by step, as the
+ * replica's actor does. Some steps are delayed, so that appends, truncations and crashes can happen
+ * in the middle of a compaction pass.
+ */
 final class SimulatedCleaner {
   private final SimulatedReplica replica;
 
@@ -63,7 +67,7 @@ final class SimulatedCleaner {
     running = false;
   }
 
-  /** Only a pass that has ended may miss its events. */
+  /** Runs one step. Its input may have been deleted only if the pass has been abandoned. */
   private ReplicaInput step(LogCleaner cleaner) {
     Simulation sim = replica.node.sim;
     LogState read = cleaner.plan().log();

@@ -26,7 +26,12 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** All who use the cluster. They run outside of it, by an exact clock. */
+/**
+ * Creates a simulation's topics, starts its workloads, and provides what all simulated clients
+ * need: timers, metadata lookups and requests to the controller. Clients run outside the nodes, at
+ * endpoint 0 of the simulated network, so node crashes and clock faults do not affect them
+ * directly.
+ */
 public final class SimulatedClients {
   private final Simulation sim;
   private final SeededRandom random;
@@ -94,7 +99,9 @@ public final class SimulatedClients {
         });
   }
 
-  /** For each new process, because all simulated nodes run all states. */
+  /**
+   * Keeps registering each newly started process as a host of this state machine or journal topic.
+   */
   private void declare(CreateTopic topic) {
     MetadataImage image = sim.invariants.image();
     image.brokers().values().stream()
@@ -127,7 +134,7 @@ public final class SimulatedClients {
     return null;
   }
 
-  /** Lets go of some of what is committed, at the leader that the metadata names. */
+  /** Asks the partition's leader to delete the records below a random committed offset. */
   void deleteRecords(PartitionId id) {
     PartitionState state = sim.invariants.partition(id).state();
     if (state == null || state.leader() < 0) {
@@ -190,7 +197,7 @@ public final class SimulatedClients {
         });
   }
 
-  /** Through any broker. */
+  /** Sends a request to the controller through a random broker. The response may never arrive. */
   public void askController(ControllerRequest request, Consumer<ControllerResponse> result) {
     SimulatedBroker broker = anyBroker();
     if (broker == null) {

@@ -23,7 +23,12 @@ import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The coordinators of a process: does what their core wants done, as the actor around it does. */
+/**
+ * Runs a real {@link CoordinatorCore} on a simulated node, in place of its actor. Such a core keeps
+ * state in a partition's log: it is either the node's group and transaction coordinators, or the
+ * state machines or entity journal of one replica. This class turns the core's requests, timers and
+ * background work into events in virtual time.
+ */
 public final class SimulatedCoordinatorRuntime {
   /** Small enough that the logs are written again within a run. */
   private static final GroupSettings SETTINGS =
@@ -81,7 +86,7 @@ public final class SimulatedCoordinatorRuntime {
     perform(core().imageChanged(image));
   }
 
-  /** Through the actor's mailbox. */
+  /** Delivers the request in a later step, as an actor's mailbox would. */
   public void ask(Request<?> request, Consumer<Response> answer) {
     node.after(1, Kind.LOCAL, request, () -> sim.rules.coordinate(this, request, answer));
   }
@@ -163,7 +168,8 @@ public final class SimulatedCoordinatorRuntime {
     if (to != node.id) {
       sim.askReplica(node.id, to, request, answer::accept);
       if (request instanceof WriteMarkerRequest marker && marker.legacy()) {
-        // A late copy is rare at random, and only its number tells it from the next marker.
+        // Random faults rarely duplicate a marker this late, when only its transaction number
+        // distinguishes it from the next marker.
         sim.network.echo(
             node.id, to, request, () -> sim.askReplica(node.id, to, request, late -> {}));
       }

@@ -10,8 +10,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
 /**
- * Passes a replica's reads from a slow disk through the real {@link DiskReadQueue}. It checks that
- * no read runs twice at the same time, and that no request gets records above its limit.
+ * Simulates a replica's reads from a slow disk, on which clients retry while their first read is
+ * still running. The real {@link DiskReadQueue} must let such requests share one read. This class
+ * checks that no read runs twice at the same time, and that sharing never gives a request records
+ * above its offset limit.
  */
 final class SimulatedDiskReads {
   private static final int THREADS = 8;

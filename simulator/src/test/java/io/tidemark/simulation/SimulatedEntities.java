@@ -37,8 +37,13 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The entities of one node, with the real stores. All nodes run the same entities at once. It
- * checks each result against the committed log (invariants 61 and 62).
+ * Imitates the persistent actors of one node, which recover, persist, snapshot and delete through
+ * the replicated journal's real client code. Several instances use the same persistence IDs at
+ * once, as in a split brain, so the journal must reject outdated writers.
+ *
+ * <p>Each result is compared with the committed log. An acknowledged write must be committed
+ * (invariant 61), and a read must return data that was current at some time during the request
+ * (invariant 62).
  */
 public final class SimulatedEntities {
   private final Simulation sim;
@@ -50,13 +55,16 @@ public final class SimulatedEntities {
   public final SimulatedJournalClient port;
   private final Map<String, EntityIncarnation> incarnations = new HashMap<>();
 
-  /** By entity: the numbers that its actor has used since its last stored one. */
+  /** For each entity, how many sequence numbers it has skipped since its last stored event. */
   private final Map<String, Long> gaps = new HashMap<>();
 
-  /** The streams of the failed writes, by their texts. */
+  /** The failed writes that may still be committed, by their unique payloads. */
   private final Map<String, StreamId> inDoubt = new TreeMap<>();
 
-  /** Added to each event and state. From about 100 bytes on, they need parts. */
+  /**
+   * The bytes added to each event and state. From about 100 on, a value is split into several
+   * records.
+   */
   public int padding;
 
   private int texts;
@@ -73,7 +81,7 @@ public final class SimulatedEntities {
     this.states = new StateStore(streams);
   }
 
-  /** Recovers a random entity, works with it, and repeats that until the world is healed. */
+  /** Recovers a random entity, works with it, and repeats that until fault injection ends. */
   void start(SeededRandom random) {
     if (sim.faults.isHealed() || port.stopped) {
       return;
@@ -124,7 +132,7 @@ public final class SimulatedEntities {
     return incarnations.computeIfAbsent(id, EntityIncarnation::new);
   }
 
-  /** Returns the number that the rejected write has used up. */
+  /** Imitates a write that Akka rejects, and returns the sequence number that it has used up. */
   public CompletableFuture<Long> reject(String id, long highest) {
     long next = highest + 1;
     gaps.merge(id, 1L, Long::sum);
@@ -132,7 +140,10 @@ public final class SimulatedEntities {
         .thenApply(done -> next);
   }
 
-  /** One atomic write, with a request for the head behind it. Returns its last number. */
+  /**
+   * Writes events atomically, checks that a read sent right afterwards sees them, and returns their
+   * last sequence number.
+   */
   public CompletableFuture<Long> write(String id, long highest, int count) {
     List<StoredEvent> all = new ArrayList<>();
     for (int i = 1; i <= count; i++) {

@@ -32,7 +32,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** A node's way to the journal, with the real cores. */
+/**
+ * Connects simulated entities to the partitions of the replicated journal. It runs the real client
+ * logic, {@link SessionCore} for commands and queries and {@link StreamReadCore} for reading stored
+ * events, over the simulated network. Its size limit and read timeout are tiny, so that split
+ * records and retries are common.
+ */
 public final class SimulatedJournalClient
     implements JournalPartitions, SessionCore.Port, StreamReadCore.Port {
   /** So small that snapshots have several parts. */
@@ -158,7 +163,7 @@ public final class SimulatedJournalClient
     return result;
   }
 
-  /** The core's callbacks must not call it. */
+  /** Completes a request in a later step, because a callback must not re-enter the core. */
   private void later(Runnable completion) {
     open--;
     sim.clients.after(1, "a call to the journal ends", completion);

@@ -17,8 +17,12 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * What a process does that runs entities: it holds a lease, takes over from those whose lease is
- * over, and ends when it has lost its own. Invariant 16 is checked at every step of it.
+ * Runs the real {@link FailoverCore} on a simulated node. A node may run sharded entities while it
+ * holds a lease, a time-limited permission from the controller. The core renews that lease, downs
+ * nodes whose leases have ended, and shuts its own node down when others have taken over.
+ *
+ * <p>This class compares the views of all nodes to check that no node considers a lease ended while
+ * its holder considers it valid, which would let an entity run twice (invariant 16).
  */
 public final class SimulatedLeaseHolder {
   /** The stable period of {@link KeepMajorityFallback}, shorter than on real nodes. */
@@ -71,7 +75,7 @@ public final class SimulatedLeaseHolder {
     check();
   }
 
-  /** That is so: the kernel of its machine says it. */
+  /** Reports that a process has certainly exited, as its host's operating system would confirm. */
   void processEnded(UUID incarnation) {
     core.processEnded(incarnation);
   }
@@ -136,7 +140,8 @@ public final class SimulatedLeaseHolder {
     }
     if (lease.isValid(node.clock())) {
       sim.coverage.count("lease-valid");
-      // Others may take over from such a broker at once, whether any does in this run or not.
+      // Others may take over at once from a broker fenced for missed heartbeats, even if none does
+      // in this run.
       if (isCommitted(RegisteredBroker::isSilent)) {
         throw new InvariantViolation(
             "16", "%s is fenced for silence, but its lease is valid".formatted(node));
@@ -150,7 +155,7 @@ public final class SimulatedLeaseHolder {
       throw new InvariantViolation(
           "16", "%s takes over from %s, whose lease is valid".formatted(heir.node, node));
     }
-    // Without a lease, safety needs a network whose cuts are noticed in time, as in Akka.
+    // Without a lease, safety depends on network partitions being noticed in time, as in Akka.
     if (sim.links.isJudging() && runsEntities() && heir.member.hasRemoved(member.uid)) {
       throw new InvariantViolation(
           "16", "%s has removed %s, whose entities run".formatted(heir.node, node));

@@ -24,11 +24,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One log on a disk: its events, of which the last one may be on its way, and of which only a part
- * may be flushed.
+ * An in-memory replacement for one replica's log on disk, which models what a crash or a power loss
+ * leaves behind. Like the real log, it is a sequence of events, such as appends and truncations,
+ * that are applied to a {@link LogState}.
  *
- * <p>Invariant: flushed ≤ written ≤ begun ≤ written + 1. All that is written was acknowledged to
- * the writer.
+ * <p>An event is first in flight, then written and acknowledged to the replica, and finally
+ * flushed. At most one event is in flight. A process crash can lose only that event, whereas a
+ * power loss can lose any suffix of the unflushed events.
  */
 public final class SimulatedLog {
   /** The standby's checkpoint, or null. It is in the log's folder, and so is lost with the log. */
@@ -60,7 +62,7 @@ public final class SimulatedLog {
   /** Up to here the log is known to hold what was committed. */
   long verified;
 
-  /** Batches before this one have been looked at. */
+  /** The number of batches that {@link LogOracle#inspect} has already checked. */
   int inspected;
 
   SimulatedLog(PartitionId partition) {
@@ -74,7 +76,7 @@ public final class SimulatedLog {
     states.add(LogState.EMPTY);
   }
 
-  /** What is written, as a log of its own. */
+  /** Returns an independent, flushed copy of the written events. */
   SimulatedLog copy() {
     SimulatedLog copy = new SimulatedLog(partition, originals, rules);
     for (LogEvent event : events.subList(0, written)) {
@@ -89,7 +91,7 @@ public final class SimulatedLog {
     return partition;
   }
 
-  /** What is written. */
+  /** Returns the state after the last written event, without the event in flight. */
   public LogState state() {
     return states.get(written);
   }
@@ -148,7 +150,7 @@ public final class SimulatedLog {
     flushed = Math.min(flushed + 1, written);
   }
 
-  /** Whether that batch is in what a loss of power leaves. */
+  /** Returns whether the batch would survive a power loss. */
   boolean holdsFlushed(SimulatedBatch batch) {
     if (batch.end() <= states.get(flushed).snapshot().endOffset()) {
       return true;
@@ -176,9 +178,9 @@ public final class SimulatedLog {
   }
 
   /**
-   * The power fails: what was not flushed is there up to some event.
+   * Simulates a power loss, which drops a random suffix of the unflushed events.
    *
-   * @return whether something is gone that was acknowledged to the writer
+   * @return whether an event was lost that had been acknowledged to the writer
    */
   boolean losePower(SeededRandom random) {
     int keep = flushed + random.below(events.size() - flushed + 1);
@@ -212,7 +214,10 @@ public final class SimulatedLog {
     }
   }
 
-  /** Where the log may hold other records again once the events from there on are gone. */
+  /**
+   * Returns the offset below which the records stay the same if only the first {@code keep} events
+   * survive.
+   */
   private long sameUpTo(int keep) {
     long same = Long.MAX_VALUE;
     for (LogEvent event : events.subList(keep, written)) {
@@ -278,7 +283,8 @@ public final class SimulatedLog {
       gone++;
     }
     if (verified < offset) {
-      // What was before the start may be another log's, and is nobody's business any more.
+      // The deleted records may have diverged, so hashes that include them can no longer be
+      // compared.
       unchained = true;
     }
     if (gone < batches.size()) {
@@ -309,7 +315,7 @@ public final class SimulatedLog {
         : null;
   }
 
-  /** Of the first batch that ends behind the offset. */
+  /** Returns the index of the first batch that ends after the offset. */
   int indexOf(long offset) {
     int low = 0;
     int high = batches.size();
@@ -362,7 +368,10 @@ public final class SimulatedLog {
         : RecordBatches.list(read(offset, offset + 1, 1)).stream().findFirst().orElse(null);
   }
 
-  /** A journal whose index has a row for every event, and slices of a few records. */
+  /**
+   * Presents the events to the real {@link BatchReader} as if they were in segment files, with an
+   * index entry for each event.
+   */
   private final class IndexedEvents implements JournalEntrySource {
     private static final int SLICE_BYTES = 200;
 

@@ -14,7 +14,12 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Does the work of a broker's repairs on the simulated disk and network. */
+/**
+ * Executes a simulated broker's repair of a corrupt log: it finds the unreadable batches, fetches
+ * intact copies from other replicas, and puts them back. The real broker logic directs the repair.
+ * This class sometimes corrupts a copy in transit, and checks that a batch is only ever replaced by
+ * its original bytes.
+ */
 final class SimulatedLogRepair {
   private final SimulatedBroker broker;
   private final SimulatedNode node;
@@ -94,7 +99,7 @@ final class SimulatedLogRepair {
         });
   }
 
-  /** Reports unreadable batches until they are mended, as the scrub does. */
+  /** Reports unreadable batches until they are repaired, as a real node's background scan does. */
   void scrub() {
     for (SimulatedReplica replica : broker.replicas()) {
       if (!replica.isStopped() && !replica.log.unreadable().isEmpty()) {

@@ -15,6 +15,10 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests that the simulator verifies a log again after a power loss has brought back truncated
+ * records.
+ */
 class SimulatedLogTest {
   /** The records that come back are not those that were compared with the committed ones. */
   @Test

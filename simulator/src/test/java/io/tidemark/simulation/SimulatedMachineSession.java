@@ -7,7 +7,11 @@ import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 
-/** The real client core of one type of machines, on the simulated network. */
+/**
+ * Connects a simulated client to the state machines of one type. It runs the real {@link
+ * SessionCore}, which numbers, batches and retries requests so that no command runs twice, and
+ * provides it with the simulated network and timers.
+ */
 class SimulatedMachineSession implements SessionCore.Port {
   final Simulation sim;
 

@@ -10,8 +10,12 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Carries messages in order, as a connection does; but some it loses, doubles or delays past later
- * ones, in a storm most, and it is cut now and then, in one or both directions.
+ * The network between a simulation's nodes and clients. Messages between two endpoints normally
+ * arrive in order after a short random delay, but some are lost, duplicated or overtaken.
+ *
+ * <p>Faults can block a link in one or both directions ({@link #cut}), or add much more loss and
+ * reordering for a while ({@link #storm}). Scenario tests use {@link #hold} and {@link #release} to
+ * force a particular order of messages.
  */
 public final class SimulatedNetwork {
   private static final double ECHO = 0.5;
@@ -34,7 +38,7 @@ public final class SimulatedNetwork {
   public final List<Runnable> held = new ArrayList<>();
 
   /**
-   * @param ends how many may talk: the nodes, and end 0 for all clients
+   * @param ends the number of endpoints: one per node, and endpoint 0 for all clients
    */
   SimulatedNetwork(Simulation sim, SeededRandom random, int ends) {
     this.sim = sim;
@@ -51,7 +55,7 @@ public final class SimulatedNetwork {
     cutUntil[from][to] = sim.now + nanos;
   }
 
-  /** From the other nodes, in both directions. */
+  /** Disconnects the node from all other nodes in both directions. Clients still reach it. */
   public void isolate(int node, long nanos) {
     for (int other = 1; other < cutUntil.length; other++) {
       if (other != node) {
@@ -61,7 +65,7 @@ public final class SimulatedNetwork {
     }
   }
 
-  /** In both directions, and for good. */
+  /** Sets a permanent latency for both directions of a link. */
   public void slow(int one, int other, long nanos) {
     latency[one][other] = nanos;
     latency[other][one] = nanos;
@@ -81,7 +85,7 @@ public final class SimulatedNetwork {
     once = false;
   }
 
-  /** Such messages wait until {@link #release}. */
+  /** Holds back all matching messages until {@link #release} is called. */
   public void hold(Predicate<Object> which) {
     holding = which;
   }
@@ -134,7 +138,7 @@ public final class SimulatedNetwork {
     }
   }
 
-  /** Delivers a copy of what was sent before, as connections that were mended may do. */
+  /** May deliver a late duplicate of an earlier message, as can happen after a reconnect. */
   void echo(int from, int to, Object what, Runnable delivery) {
     if (random.happens(drop > 0 ? ECHO : 0) && !isCut(from, to)) {
       sim.coverage.count("message-echoed");

@@ -23,7 +23,14 @@ import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** A machine: its clock, its disk, and the process that runs on it, or does not. */
+/**
+ * One host in a simulation, with its monotonic clock, its disk and, while it is up, a Tidemark
+ * process. The process consists of a {@link SimulatedBroker} and a {@link SimulatedQuorumMember}.
+ *
+ * <p>A crash discards the process and everything that it has scheduled, whereas the logs remain for
+ * the next start. Faults set this class's fields to pause the process, or to make the disk slow or
+ * full until a given virtual time.
+ */
 public final class SimulatedNode {
   public final int id;
   public final Simulation sim;
@@ -75,7 +82,7 @@ public final class SimulatedNode {
   long refusedGeneration;
   public String address;
 
-  /** As its directory has stored it; null for none. */
+  /** The cluster ID that is stored in the data directory; null for none. */
   public UUID cluster;
 
   /** Whether its disk went back in time, and still has the old directory ID. */
@@ -84,7 +91,7 @@ public final class SimulatedNode {
   /** Whether it was an old copy when the cluster forgot its directory. */
   private boolean isForgotten;
 
-  /** Whether a message of a newer generation has reached it. */
+  /** Whether it has received a message from a node that took part in a later forced recovery. */
   public boolean hasHeardOfRecovery;
 
   private final Set<PartitionId> removed = new LinkedHashSet<>();
@@ -139,7 +146,7 @@ public final class SimulatedNode {
     damaged.remove(partition);
   }
 
-  /** A bit has flipped in that log: it is not recovered any more. */
+  /** Corrupts the partition's log so badly that it can no longer be opened. */
   void damage(PartitionId partition) {
     damaged.add(partition);
   }
@@ -189,18 +196,21 @@ public final class SimulatedNode {
     return lost || isOldCopy;
   }
 
-  /** Whose logs were removed by hand, which the controller does not know yet. */
+  /** Returns the partitions whose logs were deleted by hand without the controller knowing yet. */
   Set<PartitionId> removed() {
     return removed;
   }
 
-  /** Of a node that is down. */
+  /** Deletes a log by hand. The node must be down. */
   public void remove(PartitionId partition) {
     erase(partition);
     removed.add(partition);
   }
 
-  /** The controller took this incarnation in, knowing of what is lost. */
+  /**
+   * Notes that the controller has registered this process, and so knows which data the node may
+   * have lost.
+   */
   void registered(UUID registeredIncarnation) {
     if (broker != null && broker.core().incarnation().equals(registeredIncarnation)) {
       unclean = false;
@@ -209,12 +219,12 @@ public final class SimulatedNode {
     }
   }
 
-  /** By this node's clock, in nanoseconds. */
+  /** Returns the node's monotonic time in nanoseconds, which can drift and jump. */
   long clock() {
     return clockThen + (long) ((sim.now - clockSet) * clockRate);
   }
 
-  /** When, in virtual time, this node's clock will show that. */
+  /** Returns the virtual time at which this node's clock will reach the deadline. */
   long worldTime(long deadline) {
     return sim.now + (long) Math.ceil(Math.max(0, deadline - clock()) / clockRate);
   }
@@ -226,12 +236,14 @@ public final class SimulatedNode {
     clockRate = rate;
   }
 
-  /** Done by this process, unless it has ended by then. */
+  /** Schedules an action of the current process. A pause delays it, and a crash cancels it. */
   public void after(long delay, Kind kind, Object what, Runnable action) {
     after(delay, kind, what, action, () -> true);
   }
 
-  /** Done by this process, unless it has ended, or it is not wanted any more. */
+  /**
+   * Schedules an action of the current process, which is skipped if it is no longer needed by then.
+   */
   void after(long delay, Kind kind, Object what, Runnable action, BooleanSupplier isStillNeeded) {
     int mine = incarnation;
     sim.scheduler.add(
@@ -296,7 +308,10 @@ public final class SimulatedNode {
     return slowDiskUntil > sim.now ? delay + sim.random.below(120 * MS) : delay;
   }
 
-  /** What is recovered is forced first: it counts again from now on. */
+  /**
+   * Starts a process. The logs are flushed first, because the process relies on all that it
+   * recovers.
+   */
   public void start() {
     if (!hasJoined || isDead) {
       return;
@@ -317,7 +332,7 @@ public final class SimulatedNode {
     quorum.start();
   }
 
-  /** The process ends; what it wrote is in the machine's memory still. */
+  /** Kills the process. Its unflushed writes survive in the operating system's page cache. */
   public void crash() {
     end();
     for (SimulatedLog log : logs.values()) {
@@ -334,7 +349,7 @@ public final class SimulatedNode {
     }
   }
 
-  /** What was not flushed is gone, up to some event of each log. */
+  /** Kills the process, and drops a random suffix of each log's unflushed writes. */
   void losePower() {
     end();
     for (SimulatedLog log : logs.values()) {
@@ -362,7 +377,7 @@ public final class SimulatedNode {
     }
   }
 
-  /** Of a node that is down. */
+  /** Replaces the disk with an empty one. The node must be down. */
   void wipe() {
     logs.clear();
     damaged.clear();
@@ -379,7 +394,10 @@ public final class SimulatedNode {
     sim.faults.voters().lostVoterSeen();
   }
 
-  /** Whether it can still keep the promises that this directory has made. */
+  /**
+   * Returns whether the node still has this data directory, with all its votes and acknowledged
+   * records.
+   */
   boolean hasVoteOf(UUID directoryId) {
     return directory.equals(directoryId) && !isOldCopy;
   }
@@ -430,7 +448,10 @@ public final class SimulatedNode {
     sim.faults.restartAfter(this, 20 * MS);
   }
 
-  /** The log failed under a process that lives on: what the disk really holds is found out. */
+  /**
+   * Reopens a failed log without restarting the process. The failed write may or may not be on the
+   * disk.
+   */
   void recover(SimulatedLog log) {
     log.abandon(sim.random.happens(0.5));
     log.flush();

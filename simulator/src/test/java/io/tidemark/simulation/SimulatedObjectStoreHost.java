@@ -6,7 +6,9 @@ import io.tidemark.internal.metadata.MetadataImage;
 import java.util.function.BooleanSupplier;
 
 /**
- * A simulated node around its {@link FencedObjectStore}. Its calls fail where a real thread waits.
+ * Supplies a simulated node's process ID and metadata to {@link FencedObjectStore}, which uses them
+ * to keep a cloned cluster from writing to the original's backups. The simulator has only one
+ * thread, so a write fails where a real node would wait for permission.
  */
 record SimulatedObjectStoreHost(SimulatedNode node, MetadataImage image)
     implements FencedObjectStore.Host {

@@ -33,7 +33,12 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** A process's member of the controller quorum, and the controller while it leads. */
+/**
+ * Runs a simulated node's member of the controller quorum, which is also the active controller
+ * while it leads. It takes the place of the actor around the real {@link ControllerReplicaCore},
+ * connects that core to the simulated disk, network and clock, and reports each step to the
+ * invariant checks.
+ */
 public final class SimulatedQuorumMember implements ControllerPort, QuorumMemberDirectory {
   public final SimulatedNode node;
   final QuorumMember member;
@@ -52,7 +57,7 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
   /** For messages outside of the quorum; null until the log is recovered. */
   ClusterIdentityCheck identity;
 
-  /** What the invariants saw of it last. */
+  /** The epoch and high watermark that {@link QuorumChecker} saw last. */
   int seenEpoch;
 
   long seenHighWatermark;
@@ -86,7 +91,7 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
         Kind.LOCAL,
         "recovered",
         () -> {
-          // A promise whose write failed was never made.
+          // The epoch may go back here, because a vote whose write failed was never sent.
           seenEpoch = 0;
           give(new QuorumInput.LogRecovered(found));
         });
@@ -276,7 +281,9 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
     identity = check;
   }
 
-  /** Shows each step to the invariants, the faults and the mutants. */
+  /**
+   * The real core, with hooks for the invariant checks, precisely timed faults and deliberate bugs.
+   */
   private final class Watched extends ControllerReplicaCore {
     private long ranAt = node.clock();
 
@@ -287,7 +294,7 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
     @Override
     public void give(QuorumInput input) {
       if (input instanceof QuorumInput.SnapshotMade) {
-        // None comes when it fails; one that comes late meets another log.
+        // Drop or delay the snapshot, so that the log may have changed by the time it arrives.
         if (!sim.faults.voters().snapshotFails()) {
           node.after(
               1 + sim.random.below(20 * MS), Kind.LOCAL, "a snapshot", () -> super.give(input));

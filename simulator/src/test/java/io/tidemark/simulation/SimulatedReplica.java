@@ -32,7 +32,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** One replica in a process: does what its core wants done, as the actor around it does. */
+/**
+ * Runs the real {@link ReplicaCore} of one partition on a simulated node, in place of the replica's
+ * actor. For each input, it calls the core, lets the checkers inspect the new state, and executes
+ * the core's effects on the simulated log, network and object store.
+ */
 public final class SimulatedReplica {
   /** So many of the newest batches are read without the disk. */
   private static final int CACHED_BATCHES = 8;
@@ -56,7 +60,7 @@ public final class SimulatedReplica {
   /** What the invariants saw of it last. */
   final Seen seen = new Seen();
 
-  /** A replica as it was after its last step. */
+  /** The replica's state after its previous step, from which the checkers tell what has changed. */
   static final class Seen {
     int leaderEpoch = -1;
     boolean leads;
@@ -165,7 +169,7 @@ public final class SimulatedReplica {
     }
   }
 
-  /** The core takes the input, and what it wants is done. */
+  /** Passes the input to the core, checks the invariants, and executes the effects. */
   public void step(ReplicaInput input) {
     long now = node.clock();
     sim.archive.receives(this, input);

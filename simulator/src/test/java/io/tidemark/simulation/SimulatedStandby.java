@@ -15,7 +15,12 @@ import io.tidemark.machine.internal.core.MachineHost;
 import io.tidemark.machine.internal.core.MachinesStatus;
 import java.util.UUID;
 
-/** The standby of one replica in a process, as a node hosts it. */
+/**
+ * Runs the real {@link Standby} for one simulated replica. A standby applies a partition's
+ * committed records to state machines or to the entity journal's index, on followers as well as on
+ * the leader, so that failover needs no long replay. This class creates that state, and hands it
+ * and its status reports to the simulator's checks.
+ */
 public final class SimulatedStandby {
   public final SimulatedBroker broker;
   final PartitionId partition;
@@ -27,7 +32,7 @@ public final class SimulatedStandby {
 
   public int ticks;
 
-  /** Of the newest state. */
+  /** The context of the current state. Both are replaced when the standby reloads. */
   public ReplicatedStateContext host;
 
   public ReplicatedState state;

@@ -6,7 +6,11 @@ import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.simulation.engine.SeededRandom;
 
-/** The nodes' wall clocks. They show the virtual time, except for one node's in each run. */
+/**
+ * Provides the time of day on each simulated node. All clocks show the virtual time, except that a
+ * fault can set one node's clock wrong by days. The nodes agree on a common time, so one wrong
+ * clock must not fire timers or expire data early. Only one node per run is affected.
+ */
 public final class SimulatedWallClocks {
   /** Far beyond the end of any run. */
   public static final long DAY_MS = 86_400_000;
@@ -36,7 +40,10 @@ public final class SimulatedWallClocks {
     return sim.now / MS + (node == wrong && sim.now < wrongUntil ? errorMs : 0);
   }
 
-  /** A scenario's jump of all clocks counts at once. */
+  /**
+   * Returns the cluster's agreed time as this broker knows it, plus any jump that a scenario test
+   * has set.
+   */
   AgreedTime agreed(SimulatedBroker broker) {
     long ownMs = ownMs(broker.node());
     AgreedTime it = sim.rules.time(broker.core().clock().at(broker.node().clock(), ownMs), ownMs);
@@ -45,8 +52,8 @@ public final class SimulatedWallClocks {
   }
 
   /**
-   * No rule helps a cluster whose only clock is wrong. The fault ends there, and the answer with
-   * that time is lost.
+   * Ends the fault if the controller's time comes from the wrong clock alone, which no protocol
+   * could detect. Returns true if the response with that time must be dropped.
    */
   boolean endsWith(ControllerResponse response) {
     boolean ends =

@@ -25,24 +25,33 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A whole cluster and its clients in virtual time. The seed decides everything: trouble for so many
- * steps as its {@link WorkloadAndFaultMix} says, then a healed world in which all has to come to
- * rest.
+ * Runs a whole cluster and its clients on one thread in virtual time, to find bugs that need a rare
+ * order of events. The nodes use Tidemark's real protocol logic with simulated disks, network and
+ * clocks. Every random choice derives from one seed, so a failure can be replayed exactly.
  *
- * <p>After every step the {@link InvariantChecker} look at what it changed.
+ * <p>{@link #run} first injects faults for some thousands of steps, each of which is one event,
+ * such as a message's arrival. It then ends the faults, waits for the cluster to recover, and
+ * requires every workload to succeed again. Invariants are checked throughout, and a violation is
+ * thrown as {@link InvariantViolation}.
  */
 public final class Simulation {
   public static final long US = 1_000;
   public static final long MS = 1_000_000;
 
-  /** Healing takes this much virtual time at most. */
+  /** The virtual time that the cluster has to recover after the faults end. */
   static final long TIMEOUT = 60_000 * MS;
 
-  /** Logs grow with the trouble, and a tiny cleaner needs the square of their length. */
+  /**
+   * Limits how far the fault phase is extended, because compaction with tiny buffers takes
+   * quadratic time in the length of the logs.
+   */
   private static final int MAX_TROUBLE_STEPS = 10_000;
 
   public final WorkloadAndFaultMix mix;
+
+  /** The hooks through which a deliberate bug, if any, changes the behaviour of the nodes. */
   final MutationPoints rules;
+
   public final ClusterTopology shape;
   public final SeededRandom random;
   final VirtualTimeScheduler scheduler = new VirtualTimeScheduler();
@@ -57,15 +66,20 @@ public final class Simulation {
   final RollingUpgradeWorkload upgrades;
   final SecondCluster second;
 
-  /** The setting of all nodes. */
+  /** The list of voters in every node's configuration. */
   public List<String> voterAddresses;
 
   final List<Workload> workloads = new ArrayList<>();
   private final List<SimulatedNode> nodes = new ArrayList<>();
   private final long seed;
+
+  /** The virtual time in nanoseconds. */
   public long now;
 
-  /** What the coordinators' time of day is ahead. */
+  /**
+   * How far the agreed time of day is shifted on all nodes, for example to make transactions time
+   * out.
+   */
   public long wallClockJumpMs;
 
   public final SimulatedWallClocks clocks = new SimulatedWallClocks(this);
@@ -86,10 +100,11 @@ public final class Simulation {
   public final JournalChecker journal = new JournalChecker(this);
 
   /**
-   * What one simulation is made from.
+   * The inputs that determine a simulation completely.
    *
-   * @param faults which of the seed's faults happen
-   * @param live sees each step as it is made; null for nobody
+   * @param mutant supplies the deliberate bug, if any
+   * @param faults which of the planned faults happen
+   * @param live receives a line of text for each step; may be null
    */
   public record Setup(
       long seed,
@@ -102,7 +117,9 @@ public final class Simulation {
     }
   }
 
-  /** Which of the planned faults happen. */
+  /**
+   * Selects planned faults by their index, so that a failed run can be repeated with fewer faults.
+   */
   @FunctionalInterface
   public interface FaultFilter {
     FaultFilter ALL = index -> true;
@@ -206,7 +223,7 @@ public final class Simulation {
         });
   }
 
-  /** The same for a client of a group. */
+  /** Sends a client's request to a node's group coordinator, and the response back. */
   public void askGroup(int to, GroupRequest request, Consumer<GroupResponse> answer) {
     network.send(
         0,
@@ -326,12 +343,18 @@ public final class Simulation {
   /** When the throttles have made up for the records that were sent through them, at the latest. */
   long throttledUntil;
 
-  /** How long the recovery may take. The default time-outs and back-offs reach a minute. */
+  /**
+   * Returns how long recovery may take. Runs with the default timeouts get longer, because their
+   * backoffs reach a minute.
+   */
   long timeout() {
     return mix.has(SimulationFeature.ENDLESS) ? 4 * TIMEOUT : TIMEOUT;
   }
 
-  /** Runs until nothing is missing, which null says. */
+  /**
+   * Runs until {@code missing} returns null. After the timeout, its text is reported as a violation
+   * of the invariant.
+   */
   public void await(String invariant, Supplier<String> missing) {
     long end = now + timeout();
     while (missing.get() != null) {

@@ -6,7 +6,11 @@ import io.tidemark.simulation.plan.SimulationFeature;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The producers and readers of plain topics. */
+/**
+ * Starts the producers and consumers of a simulation's ordinary topics. After the faults end, it
+ * checks that the producers can write again, and that every record acknowledged with {@code
+ * acks=all} was committed at its reported offset.
+ */
 final class TopicWorkload implements Workload {
   private final Simulation sim;
   private final List<ProducerClient> producers = new ArrayList<>();

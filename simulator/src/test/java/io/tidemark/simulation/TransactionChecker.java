@@ -43,8 +43,13 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Invariants 17 to 20. It takes the truth from the markers in the committed logs. An unclean
- * election ends the checks of its partition.
+ * Starts a simulation's transactional clients and checks their exactly-once guarantees, using the
+ * commit and abort markers in the committed logs as the reference.
+ *
+ * <p>A {@code read_committed} consumer must see all of a transaction or none of it (invariant 17),
+ * the last stable offset must stay consistent (18), every transaction must end after the faults do
+ * (19), and each consumed record must appear in the output once (20). Most checks skip a partition
+ * after an unclean election, which is allowed to lose records.
  */
 public final class TransactionChecker implements Workload {
   public static final String TOPIC = "topic0";

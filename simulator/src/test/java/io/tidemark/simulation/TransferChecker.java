@@ -28,7 +28,16 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** The accounts of a simulation, the service that they call, and invariants 45 to 49. */
+/**
+ * Tests messages between state machines, and their calls to external services, by simulating bank
+ * accounts ({@link AccountMachine}) that transfer money and charge cards. This class starts the
+ * clients, plays the unreliable payment service, and has {@link TransferHistory} check the logs
+ * after every step.
+ *
+ * <p>The service must never be called before the request is committed, or during a restore
+ * (invariant 47). After the faults end, no message or call may stay pending (49), and no money may
+ * have been lost or created (46).
+ */
 public final class TransferChecker implements Workload {
   static final List<String> TOPICS =
       AccountMachine.TYPES.stream().map(it -> TopicName.MACHINES + it).toList();
@@ -128,7 +137,7 @@ public final class TransferChecker implements Workload {
     return new AccountLogChecker(id, log);
   }
 
-  /** So each cut is checked that a backup could take. */
+  /** Checks the logs after every step, and thus in every state that a backup could capture. */
   @Override
   public void stepped() {
     history();
@@ -137,7 +146,9 @@ public final class TransferChecker implements Workload {
     }
   }
 
-  /** The outside service is slow, fails and hangs until the world is healed. */
+  /**
+   * Plays the external service, which is sometimes slow, fails or hangs until fault injection ends.
+   */
   void attempt(
       SimulatedNode node, AccountPosting call, UUID id, BiConsumer<Payload, Throwable> outcome) {
     attempts++;
@@ -180,7 +191,7 @@ public final class TransferChecker implements Workload {
     return sim.invariants.image().partition(log.partition);
   }
 
-  /** {@link LivenessChecker} decides whether a partition may stay without one. */
+  /** {@link LivenessChecker} decides whether a partition may stay without a leader. */
   private boolean allHaveLeaders() {
     return history().logs.stream()
         .map(this::stateOf)
@@ -227,7 +238,10 @@ public final class TransferChecker implements Workload {
         || it.parked() != 0;
   }
 
-  /** Each lane carries a message, and each partition makes a call. */
+  /**
+   * Checks that a message gets through between every two partitions, and that each can make an
+   * external call.
+   */
   @Override
   public void probe() {
     if (!allHaveLeaders()) {

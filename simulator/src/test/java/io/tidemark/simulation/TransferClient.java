@@ -25,7 +25,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The customers of the accounts, their operator, and a leader of another cluster. */
+/**
+ * Generates the load for the simulator's bank accounts ({@link AccountMachine}). It plays customers
+ * who transfer money and charge cards, an operator who retries or discards failed messages and
+ * external calls, and a node of another cluster whose messages must be rejected. It ignores the
+ * replies, because {@link TransferHistory} checks the committed logs.
+ */
 public final class TransferClient {
   private static final List<Verb> TRANSFERS = List.of(Verb.GIVE, Verb.PAY, Verb.PAY, Verb.LEND);
   private static final List<Verb> MAY_FAIL =
@@ -46,7 +51,7 @@ public final class TransferClient {
         it -> callers.put(it, new SimulatedMachineSession(sim, TopicName.MACHINES + it, name, -1)));
   }
 
-  /** Acts at random until the world is healed. */
+  /** Sends random requests until fault injection ends. */
   void start(SeededRandom random) {
     if (!sim.faults.isHealed() && !stopped) {
       for (int i = random.below(4); i >= 0 && open() < 12; i--) {
@@ -123,7 +128,10 @@ public final class TransferClient {
     }
   }
 
-  /** A restored cluster has the same topic IDs as its original, and higher epochs. */
+  /**
+   * Sends a message as a cluster restored from this one's backup would: with the same topic IDs and
+   * a higher epoch.
+   */
   private void deliverAsStranger(AccountPosting it, SeededRandom random) {
     MessageEnvelope message =
         new MessageEnvelope(

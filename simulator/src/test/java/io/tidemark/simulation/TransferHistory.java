@@ -23,7 +23,15 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The committed messages and calls of all accounts, and invariants 45 to 47. */
+/**
+ * Follows the messages between the simulator's bank accounts through the committed logs of all
+ * their partitions. Sender and receiver can be in different partitions, so no single log shows
+ * whether delivery is correct.
+ *
+ * <p>Messages between two accounts must run once and in order (invariant 45). A message must never
+ * vanish: it is pending, has run, is parked because its handler failed, or was discarded by an
+ * operator (46). {@link ExternalCallHistory} checks the accounts' external calls.
+ */
 public final class TransferHistory {
   public final List<AccountLogChecker> logs;
   final Map<Work, AccountPosting> parked = new LinkedHashMap<>();

@@ -18,9 +18,14 @@ import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Voters that come, go and lose their disks, and what else happens to the controller quorum. */
+/**
+ * Injects faults into the simulated controller quorum: it adds and removes voters, wipes their
+ * disks, fails metadata snapshots, and sends messages with impossible epochs. It also tells other
+ * faults whether a disk may be wiped, because no quorum survives losing a majority of its disks,
+ * and the resulting violation would not be a bug.
+ */
 final class VoterFaultInjector {
-  /** A leader takes a voter for a living one for a while after its last fetch. */
+  /** How long a leader may still consider a voter alive after its last fetch. */
   private static final long NOTICED = 500 * MS;
 
   private final Simulation sim;
@@ -32,8 +37,8 @@ final class VoterFaultInjector {
   }
 
   /**
-   * Whether every set of voters that may count keeps a majority with whole disks. No quorum bears
-   * more.
+   * Returns whether every voter set that may be in effect keeps a majority of intact disks without
+   * this node.
    */
   boolean mayWipe(SimulatedNode lost) {
     for (SimulatedNode node : sim.nodes()) {
@@ -64,19 +69,25 @@ final class VoterFaultInjector {
     return whole > set.size() / 2;
   }
 
-  /** A disk is lost, or a message arrives that was sent before. */
+  /**
+   * Notes that a disk was just lost, or that a message sent before such a loss has just arrived.
+   */
   void lostVoterSeen() {
     lostVoterSeen = sim.now;
   }
 
-  /** Whether no leader can count on a voter whose disk is gone, without a way to know that. */
+  /**
+   * Returns whether leaders have had time to notice the last lost disk, so that a voter change is
+   * safe.
+   */
   boolean mayChangeVoters() {
     return sim.now - lostVoterSeen > NOTICED;
   }
 
   /**
-   * Also late in the healing: a member that fetches a snapshot byte by byte never finishes while
-   * its leader makes several new ones a second.
+   * Returns whether metadata snapshots fail now. They also do late in the recovery, because a
+   * member that fetches a snapshot byte by byte never finishes while its leader keeps making new
+   * ones.
    */
   boolean snapshotFails() {
     boolean isLate =

@@ -2,15 +2,20 @@ package io.tidemark.simulation;
 
 import io.tidemark.simulation.engine.SeededRandom;
 
-/** Something that users or operators do with a cluster, and the checks of its results. */
+/**
+ * An activity of applications or operators in a simulation, such as producing records or upgrading
+ * nodes, together with the checks of its results. {@link Simulation} starts each workload before
+ * the faults begin. After they end, it waits until nothing is {@link #missing}, and then calls
+ * {@link #probe} and {@link #atRest}.
+ */
 interface Workload {
-  /** It works until the faults end. */
+  /** Starts the activity, which continues until fault injection ends. */
   default void start(SeededRandom random) {}
 
   /** Checks what a step has changed. */
   default void stepped() {}
 
-  /** What it still waits for after the faults; null for nothing. */
+  /** Describes what the workload still waits for after the faults, or returns null. */
   default String missing() {
     return null;
   }
@@ -21,6 +26,6 @@ interface Workload {
   /** Runs the cluster until some new work has succeeded. */
   default void probe() {}
 
-  /** Its last checks, which may run the cluster further. */
+  /** Makes the final checks after the cluster has recovered. It may run further steps. */
   default void atRest() {}
 }

@@ -13,9 +13,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Writes one record after the other, and measures how long each waits. Like an application on a
- * node, it knows only that node's metadata. It looks up and retries at the pace of the real
- * producer.
+ * A simulated producer that writes one record at a time and measures the longest wait for an
+ * acknowledgement, which {@link DegradedDiskScenario} compares with its limits. To include the time
+ * that a client needs to find a new leader, it uses only one node's metadata, and retries at the
+ * pace of the real producer.
  */
 final class WriteLatencyProbe {
   private static final long LOOK_UP = 200 * MS;

@@ -9,8 +9,9 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Metadata in its batches, for a shell outside of this package. Remembers what it read, since to
- * decode it again for each reader would take most of the time.
+ * Decodes the records and snapshots of the cluster's metadata log for the simulator. Decoded
+ * records are cached, because every simulated node reads the same log, and decoding it once per
+ * node would dominate the running time.
  */
 public final class SimMetadata {
   private final Map<ByteBuffer, MetadataRecord> decoded = new HashMap<>();
@@ -20,7 +21,7 @@ public final class SimMetadata {
         ByteBuffer.wrap(record), it -> MetadataRecordCodec.decode(record));
   }
 
-  /** Whether a snapshot comes to the same as the records that it stands for. */
+  /** Returns whether the snapshot contains the same metadata as the image. */
   public boolean isSnapshotOf(MetadataImage image, QuorumLogSnapshot snapshot) {
     MetadataImage loaded = MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset());
     return loaded.nextOffset() == image.nextOffset()
@@ -34,7 +35,7 @@ public final class SimMetadata {
         && loaded.nextProducerId() == image.nextProducerId();
   }
 
-  /** The image with this one batch. */
+  /** Returns the metadata that results from applying one batch to the image. */
   public MetadataImage apply(MetadataImage image, RecordBatch batch) {
     return MetadataBatchCodec.change(image, batch.buffer(), Long.MAX_VALUE, this::decode).after();
   }

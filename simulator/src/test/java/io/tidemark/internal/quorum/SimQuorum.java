@@ -7,11 +7,17 @@ import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.quorum.model.QuorumStep;
 import io.tidemark.internal.replication.leader.CommitRule;
 
-/** Builds quorum members with a mistake, for a shell outside of this package. */
+/**
+ * Builds members of the controller quorum that each have one deliberate bug, to show that the
+ * simulator's checks detect such bugs. It lives in this package because the bugs override
+ * package-private methods.
+ */
 public final class SimQuorum {
   private SimQuorum() {}
 
-  /** Counts a majority of any epoch's records (Raft's figure 8). */
+  /**
+   * Commits records of earlier epochs as soon as a majority has them (figure 8 of the Raft paper).
+   */
   public static QuorumCore committingPreviousEpochs(QuorumMember me, QuorumSettings settings) {
     RoleTransitions roles =
         new RoleTransitions(me, settings) {
@@ -23,7 +29,7 @@ public final class SimQuorum {
     return new QuorumCore(me, settings, roles);
   }
 
-  /** Forgets that its own log may be the only one that can win. */
+  /** Stops standing for election once removed, although it may have the only log that can win. */
   public static QuorumCore standingDownWhenRemoved(QuorumMember me, QuorumSettings settings) {
     RoleTransitions roles =
         new RoleTransitions(me, settings) {
@@ -35,7 +41,7 @@ public final class SimQuorum {
     return new QuorumCore(me, settings, roles);
   }
 
-  /** Leaves nobody out when it asks whether a change leaves a majority. */
+  /** Counts unreachable voters as alive when it checks whether a voter change leaves a majority. */
   public static QuorumCore takingAllForLiving(QuorumMember me, QuorumSettings settings) {
     RoleTransitions roles =
         new RoleTransitions(me, settings) {
@@ -52,7 +58,7 @@ public final class SimQuorum {
     return new QuorumCore(me, settings, roles);
   }
 
-  /** Leads on, however long its disk takes. */
+  /** Never resigns as leader because of a slow or hanging disk. */
   public static QuorumCore leadingWithAnyDisk(QuorumMember me, QuorumSettings settings) {
     RoleTransitions roles =
         new RoleTransitions(me, settings) {
@@ -74,7 +80,7 @@ public final class SimQuorum {
     return new QuorumCore(me, settings, roles);
   }
 
-  /** Goes to any epoch that it learns of. */
+  /** Adopts any epoch that a message names, even one that no election can have reached. */
   public static QuorumCore believingAnyEpoch(QuorumMember me, QuorumSettings settings) {
     RoleTransitions roles =
         new RoleTransitions(me, settings) {

@@ -13,7 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What has to show up in a long hostile run: counters that are printed even if they stay zero. */
+/**
+ * Lists, for each simulator profile, the events that a run of many seeds should reach, such as an
+ * unclean election or a particular error code. Their counters are printed even when they are zero,
+ * which reveals that the simulator has stopped exercising a case.
+ */
 final class ExpectedCoverage {
   private static final String[] BRANCHES = {
     "broker-fenced broker-left broker-unfenced registered-unclean registered-without-log",

@@ -6,13 +6,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
-/** Leaves out faults as long as the same invariant is still violated (delta debugging). */
+/**
+ * Makes a failed simulation easier to debug by finding a small subset of its faults that still
+ * violates the same invariant. It repeats the run up to 300 times, leaving out first large and then
+ * smaller groups of faults (delta debugging). This implements {@code simulate --shrink}.
+ */
 final class FaultShrinker {
   private static final int MAX_RUNS = 300;
 
   /**
-   * @param faults the indices of those that are left
-   * @param outcome of the run with only those
+   * The result of shrinking.
+   *
+   * @param faults the indices of the remaining faults
+   * @param outcome the result of the run with only those faults
    */
   record Shrunk(List<Integer> faults, SimulationResult outcome, int runs) {}
 

@@ -12,7 +12,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** {@code bin/tidemark simulate groups}: the consumer groups' own simulation. */
+/**
+ * Implements {@code bin/tidemark simulate groups}, which runs {@link GroupSimulation} for a range
+ * of seeds and prints the first violation and the coverage. That simulation tests consumer groups
+ * on a simplified log instead of a whole cluster, and has its own deliberate bugs (mutants).
+ */
 final class GroupSimulationCommand {
   static final String USAGE =
       "usage: tidemark simulate groups [--seeds A-B] [--mutant NAME] [--json]; mutants: "
@@ -54,7 +58,7 @@ final class GroupSimulationCommand {
         .orElseThrow(() -> new UsageException("--mutant " + name + " is unknown; " + USAGE));
   }
 
-  /** Up to the first violation. */
+  /** Runs the seeds until the first violation, and returns the exit code. */
   private static int seeds(
       SimulatorOptions options, Mutant mutant, PrintStream out, PrintStream err) {
     Map<String, Long> coverage = new TreeMap<>();

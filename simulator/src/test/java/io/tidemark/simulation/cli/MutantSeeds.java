@@ -17,8 +17,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * For each mutant, a seed that has found it. These are only hints: after a change of a core other
- * seeds find it, and the search takes longer.
+ * Maintains {@code simulator/mutant-seeds.txt}, which records for each deliberate bug ({@link
+ * Mutant}) a random seed with which the simulator detects it. Trying that seed first saves tests a
+ * search through up to 1,000 seeds. A change to the protocol code can make an entry stale, in which
+ * case the search runs again.
  */
 final class MutantSeeds {
   static final String USAGE =
@@ -42,7 +44,7 @@ final class MutantSeeds {
     }
   }
 
-  /** Those that random runs must find. */
+  /** Returns the mutants that random runs must detect. Scenario tests cover the others. */
   static List<Mutant> mutants() {
     return Stream.of(Mutant.values())
         .filter(it -> it != Mutant.NONE && !it.profile.isScripted())

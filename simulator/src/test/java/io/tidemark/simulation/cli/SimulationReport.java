@@ -10,7 +10,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** What is printed. */
+/**
+ * Prints the results of {@code bin/tidemark simulate}: the totals and coverage counters as text or
+ * JSON, and for a violated invariant the preceding faults and events, with the commands that
+ * reproduce it.
+ */
 final class SimulationReport {
   private final SimulatorOptions options;
   private final PrintStream out;
@@ -20,7 +24,7 @@ final class SimulationReport {
     this.out = out;
   }
 
-  /** What a range of seeds came to. */
+  /** The totals over all seeds that were run. */
   record Totals(long seeds, long steps, int violations, long hash, double seconds) {
     double seedsPerSecond() {
       return seconds == 0 ? 0 : seeds / seconds;
@@ -86,7 +90,7 @@ final class SimulationReport {
         totals.seedsPerSecond());
   }
 
-  /** One line; names are plain words. */
+  /** Prints one line of JSON. The names contain no characters that need escaping. */
   void json(Totals totals, CoverageCounters coverage, SimulationResult violated) {
     StringBuilder json = new StringBuilder("{");
     json.append("\"seeds\":").append(totals.seeds());

@@ -12,11 +12,12 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * How one simulation ended.
+ * The outcome of simulating one seed, with what is needed to report and reproduce a failure.
  *
- * @param violation null when all was well
- * @param plan of the faults
- * @param last what happened last
+ * @param hash a hash of all events, which is equal for identical runs
+ * @param violation the violated invariant; null if the run passed
+ * @param plan the planned faults
+ * @param last the last events before the violation
  */
 record SimulationResult(
     long seed,

@@ -25,6 +25,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
+/**
+ * Runs the simulator as part of the build. Correct code must violate no invariant, deliberate bugs
+ * must be detected, and a seed must give the same run in another process.
+ */
 @Tag("long")
 class SimulationTest {
   private static final int HOSTILE_SEEDS = Integer.getInteger("simulation.seeds", 150);

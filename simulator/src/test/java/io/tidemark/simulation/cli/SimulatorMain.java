@@ -8,7 +8,11 @@ import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@code bin/tidemark simulate}: ends with 0, with 1 on a violation, with 2 on wrong arguments. */
+/**
+ * The entry point of {@code bin/tidemark simulate}, which simulates a range of random seeds,
+ * replays one seed, or reduces a failing seed to the faults that matter. It exits with 0 on
+ * success, 1 if an invariant was violated, and 2 for invalid arguments.
+ */
 public final class SimulatorMain {
   private SimulatorMain() {}
 
@@ -41,7 +45,7 @@ public final class SimulatorMain {
     };
   }
 
-  /** Up to the first violation. */
+  /** Runs the seeds until the first violation, and returns the exit code. */
   private static int seeds(SimulatorOptions options, PrintStream out, PrintStream err) {
     CoverageCounters coverage = new CoverageCounters();
     coverage.expect(ExpectedCoverage.of(options.profile()));

@@ -11,11 +11,11 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * What was asked for on the command line.
+ * The parsed command line of {@code bin/tidemark simulate}.
  *
- * @param first of the seeds, as an unsigned number
- * @param last of the seeds, as an unsigned number
- * @param faults the indices of the planned faults that happen; null for all of them
+ * @param first the first seed, as an unsigned number
+ * @param last the last seed, inclusive and unsigned
+ * @param faults the indices of the planned faults to inject; null for all
  */
 record SimulatorOptions(
     Task task,
@@ -38,7 +38,7 @@ record SimulatorOptions(
 
   private static final BigInteger LARGEST = BigInteger.ONE.shiftLeft(63);
 
-  /** Printed in one line. */
+  /** Reports an invalid command line, with a one-line message for the user. */
   static final class UsageException extends Exception {
     UsageException(String message) {
       super(message);

@@ -5,7 +5,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** How often each thing happened that a run of many seeds should show at least once. */
+/**
+ * Counts named events, such as {@code election-unclean}, across simulation runs, to show which
+ * faults and protocol paths were really exercised. Names passed to {@link #expect} are reported
+ * even if they never occur.
+ */
 public final class CoverageCounters {
   private static final class Counter {
     private long value;

@@ -6,7 +6,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
 
-/** What happened last, and the hash of all that ever happened. */
+/**
+ * Records the events of a simulation. It keeps the last 40 for the report of a failure, and can
+ * print every event during a replay. It also hashes all events, so that comparing two hashes shows
+ * whether a seed ran the same way twice.
+ */
 public final class EventTrace {
   private static final int KEPT = 40;
   private static final int MAX_LINE = 400;
@@ -17,7 +21,7 @@ public final class EventTrace {
   private long hash;
 
   /**
-   * @param live sees each event as it comes; null for nobody
+   * @param live receives a line of text for each event; may be null
    */
   public EventTrace(Consumer<String> live) {
     this.live = live;
@@ -33,7 +37,7 @@ public final class EventTrace {
     }
   }
 
-  /** Anything that follows from an event, so that two runs that differ in it differ in the hash. */
+  /** Adds a value to the hash, so that runs with the same events but different results differ. */
   public void mix(long value) {
     hash = SeededRandom.mix(hash * 31 + value);
   }

@@ -3,7 +3,10 @@ package io.tidemark.simulation.engine;
 import java.util.List;
 import java.util.UUID;
 
-/** Pseudo-random numbers that are the same on every machine (SplitMix64). */
+/**
+ * The simulator's source of randomness. It implements SplitMix64 itself, so that a seed produces
+ * the same run on every host and JDK.
+ */
 public final class SeededRandom {
   private static final long GAMMA = 0x9E3779B97F4A7C15L;
 

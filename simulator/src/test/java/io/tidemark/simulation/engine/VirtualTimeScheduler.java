@@ -3,7 +3,11 @@ package io.tidemark.simulation.engine;
 import java.util.PriorityQueue;
 import java.util.function.BooleanSupplier;
 
-/** What is to happen, in the order of virtual time; at the same time, in the order of planning. */
+/**
+ * The event queue that drives a simulation. Time is virtual: the simulation jumps straight to the
+ * next event instead of waiting for it. Events with the same time run in the order in which they
+ * were added, which keeps runs deterministic.
+ */
 public final class VirtualTimeScheduler {
 
   /** What kind of thing happens, for the trace. */
@@ -17,10 +21,12 @@ public final class VirtualTimeScheduler {
   }
 
   /**
-   * @param at nanoseconds of virtual time
-   * @param node where it happens, 0 for the world outside of the nodes
-   * @param what shown in the trace
-   * @param isStillNeeded whether it still is to happen when its time has come; null for always
+   * An action that is scheduled for a point in virtual time.
+   *
+   * @param at the time in nanoseconds
+   * @param node the node's ID, or 0 for an event outside the nodes
+   * @param what the description for the trace
+   * @param isStillNeeded returns false if the event has been cancelled; may be null
    */
   public record Event(
       long at,

@@ -4,11 +4,15 @@ import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.ResultCommand;
 
 /**
- * A command of an {@code AccountMachine}, and also the event that it causes.
+ * One operation on the simulator's bank accounts ({@code AccountMachine}), such as a payment or its
+ * receipt. The same value serves as command, message and stored event, so that the checkers can
+ * follow a transfer through the logs of several accounts.
  *
- * @param tag of the client's command that has led to it; it begins with the client's name
- * @param other the other account, or the key of a call
- * @param deadlineMs of a charge; 0 for none
+ * @param tag the unique ID of the client command that led to this operation, beginning with the
+ *     client's name
+ * @param other the other account, or the key of an external call
+ * @param deadlineMs the time after which a charge is annulled; 0 for never
+ * @param bug a handler failure to inject during this transfer
  */
 public record AccountPosting(
     Verb verb, String tag, String account, String other, long deadlineMs, Bug bug) {
@@ -29,12 +33,15 @@ public record AccountPosting(
     BOUNCED(0, 0),
     /** The failure that replaces a discarded receipt. */
     UNCONFIRMED(0, 0),
-    /** Calls the outside, and starts the deadline. */
+    /** Calls the external payment service, and starts a timer for the deadline. */
     CHARGE(0, 0),
     CHARGED(0, 0),
     /** The failure of a charge. */
     DECLINED(0, 0),
-    /** The deadline: replaces the charge by a call without a result. */
+    /**
+     * Runs at the deadline, and replaces the charge with an external call that has no result
+     * handler.
+     */
     ANNUL(0, 0),
     CANCEL(0, 0);
 
@@ -55,12 +62,18 @@ public record AccountPosting(
     }
   }
 
-  /** The handler of this verb throws until that time. Code below the version cannot read it. */
+  /**
+   * An injected application bug: the handler for {@code verb} throws until {@code untilMs}, and
+   * releases older than {@code version} cannot deserialize that command.
+   */
   public record Bug(Verb verb, long untilMs, int version) {
     public static final Bug NONE = new Bug(Verb.GIFT, 0, 1);
   }
 
-  /** The reply in a result says what follows at the sender. */
+  /**
+   * Decodes a command. The result of a message or external call becomes the operation that it
+   * triggers at the sender.
+   */
   public static AccountPosting of(Payload payload) {
     if (ResultCommand.isOne(payload) && ResultCommand.of(payload).isFailure()) {
       return ofFailure(ResultCommand.of(payload));

@@ -8,9 +8,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * The machine of the simulator. Its state lists the tags of its events, so that each state shows
- * which commands have run, and in which order. A command is a verb, a tag, and perhaps arguments.
- * Only version 2 knows the verb "new", and the mark that it leaves in the state.
+ * The state machine with which the simulator detects lost, repeated and reordered commands. A
+ * command is a text such as {@code add A7}: a verb, a unique tag, and perhaps arguments. The state
+ * lists the tags of the commands that have run, such as {@code A1,B1,A7,}, so every reply reveals
+ * the history.
+ *
+ * <p>Other verbs start timers, throw exceptions or are rejected. To test rolling deployments, only
+ * version 2 can read the verb {@code new} and the {@code !} that it leaves in the state.
  */
 public record CommandRecordingMachine(MachineSettings settings, Runnable work)
     implements MachineLogic<String> {
@@ -103,7 +107,10 @@ public record CommandRecordingMachine(MachineSettings settings, Runnable work)
         : new Timer(words[2], later, ms - failsMs, -1);
   }
 
-  /** The tags differ, as the bytes of a retry may. */
+  /**
+   * Ignores the commands' tags, which stand for the bytes that may differ in an application's
+   * retry.
+   */
   @Override
   public boolean isSameCommand(Payload first, Payload second) {
     return argumentsOf(text(first)).equals(argumentsOf(text(second)));

@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The records of compacted topics, and a model of what they mean that shares no code with the
- * cleaner.
+ * Generates keys and tombstones for the simulator's compacted topics, and computes which records
+ * compaction must keep. That computation shares no code with the real log cleaner, so it can serve
+ * as an independent reference.
  */
 public final class CompactedTopicModel {
   private static final int KEYS = 12;
@@ -24,8 +25,8 @@ public final class CompactedTopicModel {
   private CompactedTopicModel() {}
 
   /**
-   * A quarter are tombstones, with their value in a header. An eighth replace only some older
-   * records.
+   * Gives a record one of a few keys. A quarter become tombstones, with their value in a header,
+   * and an eighth replace only some older records of their key.
    */
   public static ProducerRecord<ByteBuffer, ByteBuffer> keyed(
       ProducerRecord<ByteBuffer, ByteBuffer> plain) {

@@ -5,9 +5,12 @@ import io.tidemark.simulation.engine.SeededRandom;
 import java.nio.ByteBuffer;
 
 /**
- * A batch as it lies in a log.
+ * A record batch in a simulated log, with its header fields decoded so that the checkers can
+ * compare logs cheaply after every step.
  *
- * @param chain tells the batch and all that lies before it; 0 when that is not known
+ * @param base the offset of the first record
+ * @param end the offset after the last record
+ * @param chain a hash of this batch and all earlier batches of the log; 0 if those are unknown
  */
 public record SimulatedBatch(
     long base,

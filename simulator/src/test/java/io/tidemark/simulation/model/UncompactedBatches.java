@@ -7,7 +7,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** All batches of one compacted partition as their leaders wrote them, before any cleaning. */
+/**
+ * Remembers all batches of one simulated partition as their leaders originally wrote them. Replicas
+ * compact and tier their logs at different times, so their stored bytes cannot be compared
+ * directly. The simulator uses this class to map each replica's log back to the original batches,
+ * and compares those.
+ */
 public final class UncompactedBatches {
   /** By leader epoch and base offset. One epoch has only one batch at an offset. */
   private final Map<Integer, TreeMap<Long, RecordBatch>> epochs = new HashMap<>();

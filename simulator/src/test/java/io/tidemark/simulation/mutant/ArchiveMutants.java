@@ -17,7 +17,11 @@ import io.tidemark.simulation.MutationPoints;
 import io.tidemark.simulation.SimulatedReplica;
 import java.util.List;
 
-/** Mistakes in uploads, tiering and the deletion of objects. */
+/**
+ * Deliberate bugs in uploading logs to the object store and in deleting uploaded data, which would
+ * lose tiered records or backups. Tests enable one {@link Mutant} at a time, to prove that the
+ * simulator detects it.
+ */
 final class ArchiveMutants {
   private ArchiveMutants() {}
 

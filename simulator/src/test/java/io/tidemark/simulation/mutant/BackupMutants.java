@@ -16,12 +16,18 @@ import io.tidemark.simulation.MutationPoints;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Mistakes in cuts and restores. */
+/**
+ * Deliberate bugs in taking, expiring and restoring backups, such as capturing partitions at
+ * different instants. Tests enable one {@link Mutant} at a time, to prove that the simulator
+ * detects it.
+ */
 final class BackupMutants {
 
   private BackupMutants() {}
 
-  /** The controller believes that no high watermark has moved since the hold began. */
+  /**
+   * The controller assumes that no high watermark has moved since it paused commits for a backup.
+   */
   static class ExpiredPauseCounts extends MutationPoints {
     private final Map<PartitionId, Long> held = new HashMap<>();
 
@@ -48,7 +54,7 @@ final class BackupMutants {
     }
   }
 
-  /** The controller takes each high watermark as it comes. */
+  /** The controller collects the high watermarks for a backup without pausing commits. */
   static final class BackupWithoutPause extends ExpiredPauseCounts {
     @Override
     public ReplicaRequest<?> backupRequest(ReplicaRequest<?> request) {
@@ -58,7 +64,7 @@ final class BackupMutants {
     }
   }
 
-  /** A cut counts although a leader has changed since the controller asked. */
+  /** A backup is accepted although a partition's leader changed while it was taken. */
   static final class LeaderChangeIgnored extends MutationPoints {
     @Override
     public MetadataDecision backupDecision(MetadataDecision decision) {

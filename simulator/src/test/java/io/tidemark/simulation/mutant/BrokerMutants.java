@@ -14,7 +14,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** How a broker can go wrong: in what it lets its replicas do, and in what it tells of them. */
+/**
+ * Deliberate bugs in how a broker handles restarts and failed logs, such as not reporting a failure
+ * to the controller. Tests enable one {@link Mutant} at a time, to prove that the simulator detects
+ * it.
+ */
 final class BrokerMutants {
   private BrokerMutants() {}
 

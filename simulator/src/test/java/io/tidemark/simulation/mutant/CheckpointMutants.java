@@ -5,7 +5,11 @@ import io.tidemark.simulation.MutationPoints;
 import java.util.function.BinaryOperator;
 import java.util.function.Supplier;
 
-/** Mistakes in deciding whether a checkpoint fits a replica's log and code. */
+/**
+ * Deliberate bugs that make a replica load a checkpoint (its saved in-memory state) although it
+ * belongs to another log, another release of the application, or records that were since truncated.
+ * Tests enable one {@link Mutant} at a time, to prove that the simulator detects it.
+ */
 final class CheckpointMutants {
   private CheckpointMutants() {}
 

@@ -30,7 +30,11 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.pcollections.HashTreePMap;
 
-/** Mistakes in cleaning a log, and in replicating a cleaned one. */
+/**
+ * Deliberate bugs in compacting a log and in replicating a compacted log, such as letting an
+ * aborted record replace a committed one. Tests enable one {@link Mutant} at a time, to prove that
+ * the simulator detects it.
+ */
 final class CompactionMutants {
   /** Positions in a batch's header. */
   private static final int LEADER_EPOCH = 12;
@@ -239,7 +243,10 @@ final class CompactionMutants {
     }
   }
 
-  /** The mark ends when the map is full for the first time, but the whole pass counts as clean. */
+  /**
+   * A pass stops looking for obsolete records when its key map is full, but reports its whole range
+   * as compacted.
+   */
   static final class OneRoundOnly extends WrongPlan {
     @Override
     CompactionPassPlan instead(CompactionPassPlan plan) {

@@ -22,7 +22,11 @@ import io.tidemark.simulation.SimulatedReplica;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** Each leaves out one rule for disks that are slow, hang or are full. */
+/**
+ * Deliberate bugs that each disable one defence against slow, hanging or full disks, such as moving
+ * leadership to another node. Tests enable one {@link Mutant} at a time, to prove that the
+ * simulator detects it.
+ */
 final class DegradedDiskMutants {
   private DegradedDiskMutants() {}
 
@@ -40,7 +44,7 @@ final class DegradedDiskMutants {
     return seeing(disk -> new DiskChecked(0, disk.full(), disk.freeBytes()), true);
   }
 
-  /** Failed logs wait for their back-off, although there is space again. */
+  /** Failed logs wait for their backoff, although there is space again. */
   static MutationPoints newSpaceUnnoticed() {
     return seeing(disk -> new DiskChecked(disk.busyNanos(), false, 1L << 30), false);
   }

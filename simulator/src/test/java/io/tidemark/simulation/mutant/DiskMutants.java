@@ -13,7 +13,11 @@ import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.SimulatedReplica;
 import java.util.List;
 
-/** What is called done before it is, and what is forgotten. */
+/**
+ * Deliberate bugs in durability: a write is acknowledged before it is on disk, or stored state such
+ * as a vote is forgotten. Tests enable one {@link Mutant} at a time, to prove that the simulator
+ * detects it.
+ */
 final class DiskMutants {
   private DiskMutants() {}
 
@@ -49,7 +53,7 @@ final class DiskMutants {
     }
   }
 
-  /** A log that was removed is taken for one that never was. */
+  /** A log that was deleted by hand is treated as a new replica's, so its loss is not reported. */
   static final class RemovedLogTreatedAsNew extends MutationPoints {
     @Override
     public List<PartitionId> missing(SimulatedNode node) {

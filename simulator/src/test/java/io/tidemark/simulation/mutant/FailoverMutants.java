@@ -24,7 +24,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** How a healthy node can come to end. */
+/**
+ * Deliberate bugs in deciding which node must shut down so that others can take over its sharded
+ * entities. Most of them shut down a healthy node. Tests enable one {@link Mutant} at a time, to
+ * prove that the simulator detects it.
+ */
 final class FailoverMutants {
   private FailoverMutants() {}
 
@@ -58,7 +62,7 @@ final class FailoverMutants {
     }
   }
 
-  /** A node ends when it is fenced, whether anybody takes over or not. */
+  /** A node shuts down when it is fenced, even if no other node takes over its entities. */
   static final class FenceEndsNode extends MutationPoints {
     @Override
     public FailoverCore failover(
@@ -74,7 +78,7 @@ final class FailoverMutants {
     }
   }
 
-  /** A node takes each member's observation for its own. */
+  /** A node treats other members' reports of unreachable nodes as its own observations. */
   static final class AnyObservation extends MutationPoints {
     @Override
     public FailoverCore failover(
@@ -108,7 +112,7 @@ final class FailoverMutants {
     }
   }
 
-  /** The time without a quorum counts against a link. */
+  /** The time without a controller quorum counts towards how long a link has been broken. */
   static final class OutageCounts extends MutationPoints {
     @Override
     public FailoverCore failover(

@@ -16,7 +16,11 @@ import io.tidemark.simulation.SimulatedReplica;
 import java.util.IdentityHashMap;
 import java.util.Map;
 
-/** How a follower can go wrong: in what it cuts, and in what it believes. */
+/**
+ * Deliberate bugs in where a follower truncates its log and which fetch responses it trusts,
+ * including two that Kafka once had. Tests enable one {@link Mutant} at a time, to prove that the
+ * simulator detects it.
+ */
 final class FollowerMutants {
   private FollowerMutants() {}
 
@@ -116,7 +120,7 @@ final class FollowerMutants {
     }
   }
 
-  /** The high watermark of an answer counts even if it says that the log has to be cut. */
+  /** A follower adopts the high watermark of a response that tells it to truncate its log. */
   static final class HighWatermarkFromDivergingResponse extends MutationPoints {
     private final Map<SimulatedReplica, Long> latest = new IdentityHashMap<>();
     private boolean holdFetch;

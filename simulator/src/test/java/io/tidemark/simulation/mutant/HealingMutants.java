@@ -25,11 +25,15 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** How healing, the check of directories and the forced recovery can go wrong. */
+/**
+ * Deliberate bugs in replacing lost voters and replicas, in rejecting outdated disks and other
+ * clusters' nodes, and in rebuilding the controller quorum from one surviving node. Tests enable
+ * one {@link Mutant} at a time, to prove that the simulator detects it.
+ */
 final class HealingMutants {
   private HealingMutants() {}
 
-  /** A directory counts because it has the right ID. */
+  /** An outdated copy of a data directory is accepted because it has the right ID. */
   static final class OldCopyAccepted extends MutationPoints {
     @Override
     public StaleDirectoryCheck directoryCheck(
@@ -156,7 +160,7 @@ final class HealingMutants {
         state.pinned());
   }
 
-  /** The check sees no other cluster ID than its own. */
+  /** A node of another cluster is accepted, because its cluster ID is ignored. */
   static final class KnownByAddress extends MutationPoints {
     @Override
     public NodeIdentity presented(NodeIdentity sender, SimulatedNode receiver) {
@@ -168,7 +172,10 @@ final class HealingMutants {
     }
   }
 
-  /** The check sees the sender's cluster ID, but not its place. */
+  /**
+   * A node of a cloned cluster is accepted, because only its cluster ID is checked, and not its
+   * addresses.
+   */
   static final class CopyAccepted extends MutationPoints {
     @Override
     public NodeIdentity presented(NodeIdentity sender, SimulatedNode receiver) {

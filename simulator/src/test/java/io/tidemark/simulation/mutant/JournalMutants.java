@@ -38,7 +38,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Mistakes of the replicated journal. Each is built in at the borders of the shipped code. */
+/**
+ * Deliberate bugs in the replicated journal for entities, such as accepting a write with an
+ * outdated sequence number. They intercept requests to the real code. Tests enable one {@link
+ * Mutant} at a time, to prove that the simulator detects it.
+ */
 final class JournalMutants {
   private JournalMutants() {}
 
@@ -125,7 +129,7 @@ final class JournalMutants {
     }
   }
 
-  /** The leader does not check the number. */
+  /** The leader does not check a write's sequence number. */
   static final class StaleWriterAccepted extends MutationPoints {
     @Override
     public JournalPartitions streams(Simulation sim, SimulatedJournalClient port) {
@@ -138,7 +142,7 @@ final class JournalMutants {
     }
   }
 
-  /** The leader checks the number only against committed records. */
+  /** The leader checks the sequence number only against committed records. */
   static final class InFlightNotCounted extends Intercepting {
     private final Map<ReplicatedState, ReplicatedStateLog> logs = new HashMap<>();
 
@@ -209,7 +213,7 @@ final class JournalMutants {
     }
   }
 
-  /** A deletion frees the atomic write in which it ends. */
+  /** A deletion that ends inside an atomic write lets compaction remove all of that write. */
   static final class KeepFromInsideWrite extends MutationPoints {
     @Override
     public JournalPartitions streams(Simulation sim, SimulatedJournalClient port) {
@@ -336,7 +340,7 @@ final class JournalMutants {
     }
   }
 
-  /** The cleaner ignores holds. */
+  /** Compaction ignores the limit that protects an outbox's unread events. */
   static final class CleanerPassesOutbox extends Intercepting {
     @Override
     Object call(ReplicatedState state, String method, Object[] arguments, Supplier<Object> next) {

@@ -22,7 +22,11 @@ import io.tidemark.simulation.MutationPoints;
 import io.tidemark.simulation.SimulatedQuorumMember;
 import io.tidemark.simulation.SimulatedReplica;
 
-/** How a leader, and its election, can go wrong: in what it commits, and in whom it counts. */
+/**
+ * Deliberate bugs in how a partition's leader commits records, answers clients and changes its
+ * in-sync replicas. Tests enable one {@link Mutant} at a time, to prove that the simulator detects
+ * it.
+ */
 final class LeaderMutants {
   private LeaderMutants() {}
 

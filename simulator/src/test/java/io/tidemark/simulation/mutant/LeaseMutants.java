@@ -15,7 +15,11 @@ import io.tidemark.simulation.MutationPoints;
 import io.tidemark.simulation.SimulatedQuorumMember;
 import java.util.List;
 
-/** How two nodes can come to do the same work. */
+/**
+ * Deliberate bugs in the lease that permits a node to run sharded entities. Each lets others take
+ * over while the holder still considers its lease valid, so that an entity could run twice. Tests
+ * enable one {@link Mutant} at a time, to prove that the simulator detects it.
+ */
 final class LeaseMutants {
   private LeaseMutants() {}
 
@@ -32,7 +36,7 @@ final class LeaseMutants {
     }
   }
 
-  /** The answer to a heartbeat counts, which a controller gives that was replaced. */
+  /** A heartbeat response renews the lease, although it may come from a replaced controller. */
   static final class Unconfirmed extends MutationPoints {
     @Override
     public ControllerRequest controllerRequest(

@@ -49,7 +49,11 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Mistakes of the runtime of machines. Each is built in at the borders of the shipped cores. */
+/**
+ * Deliberate bugs in the runtime of replicated state machines, such as running a retried command
+ * twice or reading uncommitted state. They wrap the real code and alter its records, requests or
+ * responses. Tests enable one {@link Mutant} at a time, to prove that the simulator detects it.
+ */
 public final class MachineMutants {
   private MachineMutants() {}
 

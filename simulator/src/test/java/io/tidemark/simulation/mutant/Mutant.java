@@ -6,8 +6,13 @@ import io.tidemark.simulation.plan.SimulationProfile;
 import java.util.function.Supplier;
 
 /**
- * A mistake that can be built in, to see that it is found. Scenario tests find those of scripted
- * profiles.
+ * The deliberate bugs, called mutants, that can be built into a simulation to test the simulator
+ * itself. A run without violations means little unless the checks are known to detect real bugs, so
+ * every mutant must make a run fail.
+ *
+ * <p>Each constant names the profile (the choice of workloads and faults) that exposes it. {@code
+ * SimulationTest} searches random seeds for most mutants, and scenario tests cover those with a
+ * scripted profile. To try one, run {@code bin/tidemark simulate --mutant hw-truncation}.
  */
 public enum Mutant implements Supplier<MutationPoints> {
   NONE(MutationPoints::new, SimulationProfile.MIXED),
@@ -43,7 +48,7 @@ public enum Mutant implements Supplier<MutationPoints> {
   COMMIT_UNFLUSHED(DiskMutants.CommitUnflushed::new),
   /** The controller accepts a proposal for an older state of the partition. */
   STALE_ALTER_PARTITION(LeaderMutants.StaleAlterPartition::new),
-  /** A broker uses metadata about its start before. */
+  /** A restarted broker acts on metadata that refers to its previous process. */
   SAME_EPOCH_AFTER_RESTART(BrokerMutants.SameEpochAfterRestart::new),
   /** A leader acknowledges a retry before the batch is committed. */
   DUPLICATE_ACKED_BEFORE_HW(LeaderMutants.DuplicateAckedBeforeCommit::new),
@@ -97,12 +102,14 @@ public enum Mutant implements Supplier<MutationPoints> {
   /** A leader does not wait until the coordinator has added the partition. */
   FIRST_WRITE_UNVERIFIED(
       TransactionMutants.FirstWriteUnverified::new, SimulationProfile.TRANSACTIONS),
-  /** A time-out aborts a transaction that was decided. */
+  /** A timeout aborts a transaction whose commit was already decided. */
   PREPARED_TIMES_OUT(TransactionMutants.PreparedTimesOut::new, SimulationProfile.TRANSACTIONS),
   /** A log forgets a producer with an open transaction. */
   OPEN_TRANSACTION_FORGOTTEN(
       TransactionMutants.OpenTransactionForgotten::new, SimulationProfile.TRANSACTIONS),
-  /** A follower that is behind its leader's pass continues at its own end, as in Kafka. */
+  /**
+   * A follower that is behind its leader's compaction continues at its own log end, as in Kafka.
+   */
   FOLLOWER_GOES_ON(CompactionMutants.FollowerGoesOn::new, SimulationProfile.UNCLEAN_COMPACTION),
   /** A repeated request starts another disk read instead of joining the running one. */
   RETRY_READS_AGAIN(ReadMutants.RetryReadsAgain::new, SimulationProfile.ENDLESS),
@@ -111,7 +118,7 @@ public enum Mutant implements Supplier<MutationPoints> {
    */
   INDEX_IGNORES_COMPACTION(
       ReadMutants.IndexIgnoresCompaction::new, SimulationProfile.UNCLEAN_COMPACTION),
-  /** A copy continues although the leader has finished another pass. */
+  /** A follower continues copying a compacted log although the leader has compacted it again. */
   PASSES_MIXED(CompactionMutants.PassesMixed::new, SimulationProfile.UNCLEAN_COMPACTION),
   /**
    * A copy counts as whole at the end of the cleaned part, before the markers that the pass has
@@ -142,7 +149,7 @@ public enum Mutant implements Supplier<MutationPoints> {
       CompactionMutants.KeptTombstonesForgotten::new, SimulationProfile.COMPACTION),
   /** Each pass is stored as if it had left nothing to erase. */
   EVERY_PASS_ERASES(CompactionMutants.EveryPassErases::new, SimulationProfile.COMPACTION),
-  /** A replica leads with a part of a copy. */
+  /** A replica becomes leader with an incomplete copy of a compacted log. */
   HALF_COPY_KEPT(CompactionMutants.HalfCopyKept::new, SimulationProfile.UNCLEAN_COMPACTION),
   /** A truncation keeps the cleaned part, although the records that replaced others are lost. */
   TRUNCATION_KEEPS_CLEANED(
@@ -220,16 +227,16 @@ public enum Mutant implements Supplier<MutationPoints> {
   SEND_BEFORE_COMMIT(TransferMutants::sendBeforeCommit, SimulationProfile.TRANSFERS),
   /** A leader runs a call before its commit. */
   CALL_BEFORE_COMMIT(TransferMutants::callBeforeCommit, SimulationProfile.TRANSFERS),
-  /** A receiver answers before its mark is committed. */
+  /** A receiver acknowledges a message before its last accepted message ID is committed. */
   UNCOMMITTED_MARK_ACKNOWLEDGED(
       TransferMutants.UncommittedMarkAcknowledged::new, SimulationProfile.TRANSFERS),
-  /** A replaced leader keeps its uncommitted marks. */
+  /** A replaced leader keeps last accepted message IDs that were never committed. */
   UNCOMMITTED_MARK_KEPT(TransferMutants::uncommittedMarkKept, SimulationProfile.SCRIPTED_TRANSFERS),
-  /** A mark is written after the effects of its message, in another batch. */
+  /** The last accepted message ID is written in a later batch than the message's effects. */
   MARK_IN_NEXT_GROUP(TransferMutants::markInNextGroup, SimulationProfile.SCRIPTED_TRANSFERS),
   /** A receiver accepts a message although the one before it is missing. */
   PREDECESSOR_IGNORED(TransferMutants.PredecessorIgnored::new, SimulationProfile.TRANSFERS),
-  /** A mark is deleted with the machine that got its message. */
+  /** The last accepted message ID is deleted with the state machine that received the message. */
   MARK_DELETED_WITH_MACHINE(
       TransferMutants::markDeletedWithMachine, SimulationProfile.SCRIPTED_TRANSFERS),
   /** A message whose handler fails is deleted. */
@@ -252,11 +259,11 @@ public enum Mutant implements Supplier<MutationPoints> {
       TransferMutants.CallDuringRestore::new, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS),
   /** A deleted machine stays in its lists. */
   DELETED_MACHINE_LISTED(TransferMutants::deletedMachineListed, SimulationProfile.TRANSFERS),
-  /** A directory counts because it has the right ID. */
+  /** An outdated copy of a data directory is accepted because it has the right ID. */
   OLD_COPY_ACCEPTED(HealingMutants.OldCopyAccepted::new, SimulationProfile.OPERATIONS),
   /** A node of another cluster counts as a member, because it knows the address. */
   KNOWN_BY_ADDRESS(HealingMutants.KnownByAddress::new, SimulationProfile.SECOND_CLUSTER),
-  /** A copy counts as a member, because it has the right cluster ID. */
+  /** A node of a cloned cluster is accepted because it has the right cluster ID. */
   COPY_ACCEPTED(HealingMutants.CopyAccepted::new, SimulationProfile.SECOND_CLUSTER),
   /** A copy of a directory may write to its original's folder in the store. */
   COPY_WRITES_TO_STORE(BackupMutants.WriterByDirectory::new, SimulationProfile.SECOND_CLUSTER),
@@ -276,7 +283,7 @@ public enum Mutant implements Supplier<MutationPoints> {
   UNCLEAN_EPOCH_FORGOTTEN(HealingMutants.UncleanEpochForgotten::new, SimulationProfile.UNCLEAN),
   /** A controller writes a new record when all nodes know it, although the level is not raised. */
   RECORD_BEFORE_LEVEL(UpgradeMutants.RecordBeforeLevel::new, SimulationProfile.UPGRADES),
-  /** A controller takes the levels of each node for its own. */
+  /** A controller assumes that every node supports the same feature levels as itself. */
   NODE_LEVELS_IGNORED(UpgradeMutants.NodeLevelsIgnored::new, SimulationProfile.UPGRADES),
   /** A dead process's registration replaces that of its successor. */
   LATE_REGISTRATION_ACCEPTED(FailoverMutants.LateRegistration::new, SimulationProfile.LINKS),
@@ -284,19 +291,21 @@ public enum Mutant implements Supplier<MutationPoints> {
   LATE_REVOCATION_ACCEPTED(FailoverMutants.LateRevocation::new, SimulationProfile.LINKS),
   /** A controller fences brokers after a pause of its own. */
   CONTROLLER_COUNTS_OWN_PAUSE(FailoverMutants.OwnPauseCounts::new, SimulationProfile.LINKS),
-  /** A fenced node ends although nobody takes over. */
+  /** A fenced node shuts down although no other node takes over its entities. */
   FENCE_ENDS_NODE(FailoverMutants.FenceEndsNode::new, SimulationProfile.LINKS),
   /** A node takes the broken links of others for its own. */
   ANY_OBSERVATION_COUNTS(FailoverMutants.AnyObservation::new, SimulationProfile.LINKS),
-  /** The higher address ends, although the other node has more broken links. */
+  /** The node with the higher address shuts down, although the other has more broken links. */
   BROKEN_LINKS_NOT_COUNTED(FailoverMutants.LinksNotCounted::new, SimulationProfile.LINKS),
   /** The time without a quorum counts as the time of a broken link. */
   OUTAGE_COUNTS_AGAINST_LINK(FailoverMutants.OutageCounts::new, SimulationProfile.LINKS),
   /** The first nodes that return from an outage take over from the others. */
   NO_CAUTION_AFTER_OUTAGE(FailoverMutants.NoCaution::new, SimulationProfile.LINKS),
-  /** A node takes over before it knows that it is on the smaller side of a cut. */
+  /** A node takes over before it knows that it is on the smaller side of a network partition. */
   FIRST_LOSS_DECIDES(FailoverMutants.FirstLossDecides::new, SimulationProfile.LINKS),
-  /** The smaller side continues after a long cut, although it may have been removed. */
+  /**
+   * The smaller side continues after a long network partition, although it may have been removed.
+   */
   NEVER_OVERRULED(FailoverMutants.NeverOverruled::new, SimulationProfile.LINKS),
   /** A node restarts after a long outage, although nobody has removed it. */
   OVERRULED_NODE_RESTARTS(FailoverMutants.NeverKept::new, SimulationProfile.LINKS),
@@ -318,9 +327,9 @@ public enum Mutant implements Supplier<MutationPoints> {
   /** A recovery's read overtakes a command that its own node has given up. */
   RECOVERY_IGNORES_FAILED_COMMAND(
       JournalMutants.RecoveryIgnoresFailedCommand::new, SimulationProfile.SCRIPTED_JOURNAL),
-  /** An entity's highest number is lost with its deleted events. */
+  /** An entity's highest sequence number is lost with its deleted events. */
   HIGHEST_CLEANED(JournalMutants.HighestCleaned::new, SimulationProfile.SCRIPTED_JOURNAL),
-  /** A deletion frees the atomic write in which it ends. */
+  /** A deletion that ends inside an atomic write lets compaction remove all of that write. */
   KEEP_FROM_INSIDE_WRITE(JournalMutants.KeepFromInsideWrite::new, SimulationProfile.JOURNAL),
   /** A replica uses a checkpoint that is older than a removed tombstone. */
   OLD_CHECKPOINT_BELIEVED(
@@ -336,7 +345,7 @@ public enum Mutant implements Supplier<MutationPoints> {
       MachineMutants.ReadWithinCleanedLog::new, SimulationProfile.SCRIPTED_MACHINES),
   /** The newest part of a snapshot counts as its last. */
   HALF_SNAPSHOT_LOADED(JournalMutants.HalfSnapshotLoaded::new, SimulationProfile.JOURNAL),
-  /** The cleaner ignores holds. */
+  /** Compaction ignores the limit that protects an outbox's unread events. */
   CLEANER_PASSES_OUTBOX(
       JournalMutants.CleanerPassesOutbox::new, SimulationProfile.SCRIPTED_JOURNAL),
   /** A repeated request takes a new ID, so only the answer to its last attempt counts. */
@@ -362,7 +371,7 @@ public enum Mutant implements Supplier<MutationPoints> {
   SLOW_LEADER_STAYS(DegradedDiskMutants.SlowLeaderStays::new, SimulationProfile.DISKS),
   /** The last in-sync replica goes offline, too. */
   LAST_REPLICA_STEPS_ASIDE(DegradedDiskMutants.LastReplicaStepsAside::new, SimulationProfile.DISKS),
-  /** The controller does not resign. */
+  /** The active controller does not resign when its disk is degraded. */
   SICK_CONTROLLER_STAYS(DegradedDiskMutants.DegradedControllerStays::new, SimulationProfile.DISKS),
   /** Elections get no more time on slow disks. */
   FIXED_ELECTION_TIMEOUT(DegradedDiskMutants.FixedElectionTimeout::new, SimulationProfile.DISKS),
@@ -370,13 +379,13 @@ public enum Mutant implements Supplier<MutationPoints> {
   METADATA_NEEDS_DISK(DegradedDiskMutants.MetadataNeedsDisk::new, SimulationProfile.DISKS),
   /** After a failure of its log, a node starts again with the metadata on its disk. */
   METADATA_GOES_BACK(DegradedDiskMutants.MetadataGoesBack::new, SimulationProfile.DISKS),
-  /** Failed logs wait for their back-off although there is space again. */
+  /** Failed logs wait for their backoff although there is space again. */
   NEW_SPACE_UNNOTICED(DegradedDiskMutants::newSpaceUnnoticed, SimulationProfile.DISKS),
-  /** The controller takes each high watermark for a backup as it comes. */
+  /** The controller collects the high watermarks for a backup without pausing commits. */
   CUT_WITHOUT_HOLD(BackupMutants.BackupWithoutPause::new, SimulationProfile.BACKUP),
-  /** A cut counts although a leader has ended its hold early. */
+  /** A backup is accepted although a leader has resumed commits too early. */
   EXPIRED_HOLD_COUNTS(BackupMutants.ExpiredPauseCounts::new, SimulationProfile.BACKUP),
-  /** A cut counts although a leader has changed meanwhile. */
+  /** A backup is accepted although a partition's leader changed while it was taken. */
   LEADER_CHANGE_IGNORED(BackupMutants.LeaderChangeIgnored::new, SimulationProfile.BACKUP),
   /** Backups expire by the wall clock alone. */
   BACKUPS_EXPIRE_BY_WALL_CLOCK(BackupMutants.AgeByWallClock::new, SimulationProfile.BACKUP),
@@ -393,7 +402,7 @@ public enum Mutant implements Supplier<MutationPoints> {
 
   private final Supplier<MutationPoints> rules;
 
-  /** Where it shows. */
+  /** The profile whose workloads and faults expose this bug. */
   public final SimulationProfile profile;
 
   Mutant(Supplier<MutationPoints> rules) {

@@ -7,7 +7,10 @@ import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 
-/** Copies of requests in which one thing is different. */
+/**
+ * Copies requests to replicas with another partition or without the last fetched epoch. The
+ * simulator's deliberate bugs use these copies to bypass the replica's check of that field.
+ */
 final class MutatedRequests {
   private MutatedRequests() {}
 

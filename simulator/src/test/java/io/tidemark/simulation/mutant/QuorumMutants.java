@@ -9,7 +9,10 @@ import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.simulation.MutationPoints;
 
-/** How a member of the controller quorum can go wrong. */
+/**
+ * Deliberate bugs in the controller quorum's elections, commit rule and voter changes. Tests enable
+ * one {@link Mutant} at a time, to prove that the simulator detects it.
+ */
 final class QuorumMutants {
   private QuorumMutants() {}
 

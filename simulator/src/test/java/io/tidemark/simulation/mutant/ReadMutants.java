@@ -4,7 +4,11 @@ import io.tidemark.internal.log.read.OffsetSearch;
 import io.tidemark.internal.replica.model.DiskRead;
 import io.tidemark.simulation.MutationPoints;
 
-/** Mistakes in reading a log from the disk. */
+/**
+ * Deliberate bugs in reading a log from disk: a retried request starts a second read, or an index
+ * lookup confuses compacted batches with appended ones. Tests enable one {@link Mutant} at a time,
+ * to prove that the simulator detects it.
+ */
 final class ReadMutants {
   private ReadMutants() {}
 

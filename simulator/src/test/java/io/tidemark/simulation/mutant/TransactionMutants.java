@@ -36,7 +36,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Mistakes in the rules of transactions. */
+/**
+ * Deliberate bugs in Kafka-style transactions, such as accepting a commit marker from a replaced
+ * coordinator or forgetting aborted transactions in a restart. Tests enable one {@link Mutant} at a
+ * time, to prove that the simulator detects it.
+ */
 final class TransactionMutants {
   private TransactionMutants() {}
 
@@ -231,7 +235,7 @@ final class TransactionMutants {
     }
   }
 
-  /** Markers that are still missing after the time-out say "abort". */
+  /** Markers that are still unwritten after the transaction's timeout become abort markers. */
   static final class PreparedTimesOut extends OtherRequests {
     private final Map<Long, Long> since = new HashMap<>();
 

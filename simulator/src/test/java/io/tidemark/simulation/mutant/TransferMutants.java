@@ -39,7 +39,12 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** Mistakes in messages, calls and lists. Each is built in at the borders of the shipped cores. */
+/**
+ * Deliberate bugs in state machines' messages to each other, their external calls and their lists
+ * (indexes by state), such as sending a message before it is committed. They wrap the real code and
+ * alter its records or requests. Tests enable one {@link Mutant} at a time, to prove that the
+ * simulator detects it.
+ */
 final class TransferMutants {
   private TransferMutants() {}
 

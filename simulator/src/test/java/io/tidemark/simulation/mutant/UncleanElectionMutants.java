@@ -13,7 +13,11 @@ import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.simulation.MutationPoints;
 import io.tidemark.simulation.SimulatedReplica;
 
-/** How a replica can miss that an unclean leader has other records. */
+/**
+ * A deliberate bug that lets a replica stay in sync after an unclean election although it lacks the
+ * start of the new leader's log. Tests enable one {@link Mutant} at a time, to prove that the
+ * simulator detects it.
+ */
 final class UncleanElectionMutants {
   private UncleanElectionMutants() {}
 

@@ -10,7 +10,11 @@ import io.tidemark.internal.version.FeatureLevel;
 import io.tidemark.simulation.MutationPoints;
 import io.tidemark.simulation.SimulatedQuorumMember;
 
-/** How feature levels can go wrong. */
+/**
+ * Deliberate bugs in rolling upgrades, in which the controller disregards the feature level, the
+ * cluster-wide number that determines which formats nodes may write. Tests enable one {@link
+ * Mutant} at a time, to prove that the simulator detects it.
+ */
 final class UpgradeMutants {
   private UpgradeMutants() {}
 
@@ -32,7 +36,7 @@ final class UpgradeMutants {
     }
   }
 
-  /** A controller takes each node's levels for its own. */
+  /** A controller assumes that every node supports the same feature levels as itself. */
   static final class NodeLevelsIgnored extends MutationPoints {
     @Override
     public ControllerRequest controllerRequest(

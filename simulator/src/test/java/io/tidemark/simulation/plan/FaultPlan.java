@@ -6,7 +6,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Which faults a seed brings, and when. */
+/**
+ * Draws a simulation's faults, and the steps at which they happen, from its random seed. The plan
+ * is fixed before the run, so that a failed run can be repeated with some faults left out. A kind
+ * of fault that appears several times in one of the lists is drawn more often.
+ */
 public final class FaultPlan {
   private static final List<Kind> PROCESS =
       List.of(
@@ -79,7 +83,10 @@ public final class FaultPlan {
           Kind.DEPOSE_LEADER,
           Kind.DAMAGE_LOG);
 
-  /** What makes a broker silent, or only late, and a controller be replaced. */
+  /**
+   * The faults that test leases: they stop or delay a broker's heartbeats, or replace the
+   * controller.
+   */
   private static final List<Kind> SILENCE =
       List.of(
           Kind.CRASH,
@@ -103,7 +110,7 @@ public final class FaultPlan {
 
   private FaultPlan() {}
 
-  /** In the order in which they come. */
+  /** Returns the faults, ordered by their steps. */
   public static List<PlannedFault> of(WorkloadAndFaultMix mix, SeededRandom random) {
     List<PlannedFault> plan = new ArrayList<>();
     int faults = mix.faults() == 0 ? 0 : 3 + random.below(mix.faults() - 2);

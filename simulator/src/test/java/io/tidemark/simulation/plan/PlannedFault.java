@@ -1,11 +1,12 @@
 package io.tidemark.simulation.plan;
 
 /**
- * One planned fault.
+ * A fault that a simulation will inject, such as a crash or a network partition.
  *
- * @param index its place in the seed's plan
- * @param step when it comes
- * @param salt decides the rest of it, so that it stays the same when others are left out
+ * @param index its position in the plan, by which {@code --faults} selects it
+ * @param step the number of events after which it happens
+ * @param salt its own random seed for the target and duration, so that leaving out other faults
+ *     does not change those draws
  */
 public record PlannedFault(int index, long step, Kind kind, long salt) {
 
@@ -58,6 +59,7 @@ public record PlannedFault(int index, long step, Kind kind, long salt) {
     RETURN_FROM_OLD_COPY,
     FORCED_RECOVERY;
 
+    /** Returns whether this fault occurs only in runs with {@link SimulationFeature#OPERATIONS}. */
     public boolean needsHealing() {
       return compareTo(JOIN) >= 0 && compareTo(FORCED_RECOVERY) <= 0;
     }

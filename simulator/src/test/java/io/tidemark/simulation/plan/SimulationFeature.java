@@ -1,6 +1,10 @@
 package io.tidemark.simulation.plan;
 
-/** One thing that a run has or lacks: a workload, a setting, or a family of faults. */
+/**
+ * An optional ingredient of a simulation run: a workload, a cluster setting or a family of faults.
+ * Runs combine several of them ({@link WorkloadAndFaultMix}), to find bugs in the interaction of
+ * features.
+ */
 public enum SimulationFeature {
   /** Producers and readers of plain topics. */
   RECORDS,
@@ -8,20 +12,20 @@ public enum SimulationFeature {
   TRANSACTIONS,
   /** Callers of replicated state machines. */
   MACHINES,
-  /** Machines that send messages, call the outside and are in lists. */
+  /** State machines that send each other messages, make external calls and appear in lists. */
   TRANSFERS,
   /** Entities on the replicated journal. */
   JOURNAL,
-  /** Each process runs entities, and holds a lease. Clocks differ by as much as they may. */
+  /** Each node holds a lease for running entities, and clock rates differ by up to 4 %. */
   LEASES,
   /** An operator deploys two builds and raises the feature level. */
   UPGRADES,
-  /** The application with the machines has two {@code MachineReleaseWorkload}. */
+  /** Two releases of the state machines' code are deployed and rolled back. */
   RELEASES,
 
   /** The clients' topics are compacted, unless they are tiered. */
   COMPACTION,
-  /** The nodes have a store that delays and fails. */
+  /** The nodes upload their logs to an object store that is sometimes slow or fails. */
   ARCHIVE,
   /** The controller takes backups. Then another cluster restores one, and goes on. */
   BACKUP,
@@ -32,19 +36,25 @@ public enum SimulationFeature {
   UNCLEAN,
   /** Many faults strike at the worst moment. */
   AIMED,
-  /** Only faults that make a broker silent or late, and long ones. */
+  /** Only faults that stop or delay a broker's messages, often for a long time. */
   SILENCE,
   /** Nodes come and go, and an operator forces a recovery: {@code NodeLifecycleFaults}. */
   OPERATIONS,
-  /** A stranger or a copy runs on the same network and store: {@code SecondCluster}. */
+  /**
+   * An unrelated or cloned cluster runs on the same network and object store: {@code
+   * SecondCluster}.
+   */
   SECOND_CLUSTER,
   /** With operations: the cluster begins as one node, also after a restore. */
   GROWTH,
-  /** The default time-outs, and a fault that stays: {@code PermanentFault}. */
+  /** The default timeouts, and a fault that never ends: {@code PermanentFault}. */
   ENDLESS,
-  /** {@code LinkFaults} brings one fault at a time, and judges it. */
+  /** One fault at a time, which must not shut down a healthy node: {@code LinkFaults}. */
   LINKS,
-  /** The default settings, and one fault that {@code DegradedDiskScenario} brings and judges. */
+  /**
+   * The default settings and one disk fault or pause, with limits on write latency: {@code
+   * DegradedDiskScenario}.
+   */
   DISKS,
   /** Three nodes with the topics of the workloads, but no clients: a test says what happens. */
   SCRIPTED

@@ -4,9 +4,14 @@ import io.tidemark.simulation.engine.SeededRandom;
 import io.tidemark.simulation.plan.WorkloadAndFaultMix.Rates;
 import java.util.EnumSet;
 
-/** A name for a choice of workloads and faults. */
+/**
+ * The named combinations of workloads and faults that {@code bin/tidemark simulate --profile}
+ * selects. The default, {@link #MIXED}, draws a different combination for each seed. The others are
+ * fixed, so they find bugs in one area sooner. The scripted profiles have no random clients or
+ * faults, and are for scenario tests.
+ */
 public enum SimulationProfile {
-  /** The seed chooses. */
+  /** Each seed draws its own combination. */
   MIXED,
   CALM(2_000, 0, Rates.NONE, SimulationFeature.RECORDS),
   LOSSY(2_000, 12, Rates.LOSSY, SimulationFeature.RECORDS),

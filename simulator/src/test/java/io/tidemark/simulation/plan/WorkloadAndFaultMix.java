@@ -6,10 +6,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The workloads and faults of one run.
+ * Describes which workloads and kinds of faults one simulation run combines. A {@link
+ * SimulationProfile} either fixes the combination or draws it from the run's seed.
  *
- * @param steps so many happen before the world is healed
- * @param faults how many faults are planned for them at most
+ * @param steps the number of events after which fault injection ends
+ * @param faults the maximum number of planned faults
+ * @param traits the enabled workloads, settings and families of faults
  */
 public record WorkloadAndFaultMix(
     int steps, int faults, Rates rates, Set<SimulationFeature> traits) {
@@ -22,10 +24,12 @@ public record WorkloadAndFaultMix(
           SimulationFeature.JOURNAL);
 
   /**
-   * @param drop how likely a message is lost
-   * @param duplicate how likely it arrives twice
-   * @param late how likely it takes up to seconds
-   * @param disks how many of ten faults hit a process or its disk
+   * How unreliable the network is, and which kind of fault dominates.
+   *
+   * @param drop the probability that a message is lost
+   * @param duplicate the probability that it arrives twice
+   * @param late the probability that it is delayed by up to four seconds
+   * @param disks how many of ten ordinary faults hit a process or its disk
    */
   public record Rates(double drop, double duplicate, double late, int disks) {
     static final Rates NONE = new Rates(0, 0, 0, 0);
@@ -39,7 +43,7 @@ public record WorkloadAndFaultMix(
   /** Most runs have few traits, so that a seed stays cheap. Each pair of them is still frequent. */
   static WorkloadAndFaultMix draw(SeededRandom random) {
     if (random.happens(0.09)) {
-      // These judge their faults under conditions that other traits would break.
+      // These profiles' checks assume conditions that other features would break.
       return random
           .oneOf(
               List.of(SimulationProfile.LINKS, SimulationProfile.DISKS, SimulationProfile.LEASES))
@@ -52,7 +56,8 @@ public record WorkloadAndFaultMix(
     add(traits, random.happens(0.2), SimulationFeature.LEASES);
     add(traits, random.happens(0.15), SimulationFeature.UPGRADES);
     add(traits, hasMachines(traits) && random.happens(0.4), SimulationFeature.RELEASES);
-    // Operations have their own node that stays dead, and need short time-outs to replace it.
+    // These exclude each other: OPERATIONS kills a node itself, and needs short timeouts to replace
+    // it.
     add(
         traits,
         random.happens(0.4),

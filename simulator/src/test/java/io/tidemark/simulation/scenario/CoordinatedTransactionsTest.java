@@ -25,7 +25,11 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The scenarios of docs/internals/protocol.md for the coordinators' part in transactions. */
+/**
+ * Tests how the transaction and group coordinators handle commits, aborts, timeouts and failovers,
+ * on three simulated nodes. A prefix such as {@code t08} is the scenario's number in {@code
+ * docs/internals/protocol.md}.
+ */
 class CoordinatedTransactionsTest {
 
   private TransactionScenario s;

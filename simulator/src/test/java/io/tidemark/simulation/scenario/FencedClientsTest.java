@@ -21,7 +21,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Sessions and transactions last a minute here, so no time-out helps. */
+/**
+ * Tests that when the controller fences a node (takes it out of service), the group members and
+ * open transactions of that node's clients promptly stop blocking others. Session and transaction
+ * timeouts are a minute here, so the tests cannot pass merely through a timeout.
+ */
 class FencedClientsTest {
   private final TransactionScenario s = new TransactionScenario(Mutant.NONE);
 

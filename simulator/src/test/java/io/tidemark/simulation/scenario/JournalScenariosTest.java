@@ -33,8 +33,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /**
- * The scenarios of docs/internals/protocol.md for the journal, on three simulated nodes with the
- * real cleaner. The users check each result against the committed log.
+ * Tests the replicated journal for entities with scripted races on three simulated nodes, such as a
+ * timed-out write that arrives after the entity has recovered elsewhere. Every result is checked
+ * against the committed log. Many scenarios run again with a deliberate bug ({@link Mutant}), and
+ * must then fail.
  */
 class JournalScenariosTest {
   private static final String ID = "a";

@@ -23,7 +23,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Late messages, and the last epoch of a producer ID. */
+/**
+ * Tests that delayed requests and markers of one transaction do not affect the producer's next
+ * transaction, apart from one documented case for older Kafka clients. It also tests the switch to
+ * a new producer ID when the 16-bit epoch runs out. Several cases come from Kafka's bug reports.
+ */
 @Tag("long")
 class LateMessagesTest {
   private final TransactionScenario s = new TransactionScenario(Mutant.NONE);

@@ -15,8 +15,8 @@ import io.tidemark.simulation.plan.SimulationProfile;
 import org.junit.jupiter.api.Test;
 
 /**
- * A dead process's late registration once replaced its successor. The others took over from the
- * successor, which registered again and got a lease.
+ * Tests that a delayed broker registration from a crashed process cannot replace the registration
+ * of the restarted process. If it did, other nodes would take over the entities of a healthy node.
  */
 class LateRegistrationTest {
   /** Its cluster has several nodes. */

@@ -51,8 +51,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The scenarios of docs/internals/protocol.md for machines, on three simulated nodes with the real
- * cleaner. The callers check each result against the committed log.
+ * Tests replicated state machines with scripted faults on three simulated nodes, such as a lost
+ * reply followed by the leader's crash. Every result is checked against the committed log. Many
+ * scenarios run again with a deliberate bug ({@link Mutant}), and must then fail.
  */
 class MachineScenariosTest {
   private static final String ID = "m0";

@@ -27,12 +27,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** M22 to M24 in virtual time. The callers check order, and that no refused command has run. */
+/**
+ * Tests that overloaded state machines keep answering near their capacity, reject the excess
+ * quickly, and treat clients fairly (rules M22 to M24). Virtual time makes the measurements
+ * independent of the host's speed. The clients also check that commands run in order, and that no
+ * rejected command has run.
+ */
 @Tag("long")
 class OverloadScenariosTest {
   private static final String ID = "m0";
 
-  /** Calls a second. */
+  /** The requests per second that the simulated handlers can process. */
   private static final int CAPACITY = 50;
 
   private final Simulation sim =

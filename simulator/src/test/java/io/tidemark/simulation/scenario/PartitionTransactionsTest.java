@@ -29,7 +29,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The scenarios of docs/internals/protocol.md for a partition's part in transactions. */
+/**
+ * Tests how a partition's replicas handle transactional batches, commit and abort markers, and
+ * {@code read_committed} fetches across failovers and truncations, on three simulated nodes. A
+ * prefix such as {@code t03} is the scenario's number in {@code docs/internals/protocol.md}.
+ */
 class PartitionTransactionsTest {
   private Mutant mutant = Mutant.NONE;
   private TransactionScenario s;

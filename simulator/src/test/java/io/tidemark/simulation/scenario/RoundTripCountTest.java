@@ -34,7 +34,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Counts rounds and round trips in virtual time (M25). A flush takes 0.1 to 1.1 ms. */
+/**
+ * Tests that requests to state machines are batched into few log appends without costing additional
+ * network round trips (rule M25). Latency is measured in virtual time, in which a flush takes 0.1
+ * to 1.1 ms, so the results do not depend on the host's speed.
+ */
 @Tag("long")
 class RoundTripCountTest {
   private static final int OUTSIDE = 0;
@@ -164,7 +168,7 @@ class RoundTripCountTest {
     sim.machines.until(() -> sim.now >= end);
   }
 
-  /** Warms up for as long. */
+  /** Warms up for the given time, and then measures for the same time. */
   private void measure(long millis) {
     pass(millis);
     latencies.clear();

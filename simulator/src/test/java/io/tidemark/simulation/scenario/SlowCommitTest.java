@@ -14,7 +14,11 @@ import io.tidemark.simulation.mutant.Mutant;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each write of a coordinator takes some time, as with one slow disk. Nothing fails or is lost. */
+/**
+ * Tests that transactions still begin and complete when every log write of a coordinator takes up
+ * to five seconds, as on a slow disk. Requests are then retried before their responses arrive,
+ * which must not prevent progress.
+ */
 class SlowCommitTest {
   private final TransactionScenario s = new TransactionScenario(Mutant.NONE);
 

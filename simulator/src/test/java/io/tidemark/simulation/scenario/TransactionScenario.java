@@ -48,8 +48,9 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Three simulated nodes and a topic of three partitions. A test sends the requests, and holds
- * messages back.
+ * The fixture for scripted transaction tests: three simulated nodes with a topic of three
+ * partitions. A test plays the client by sending individual protocol requests, and holds back
+ * messages or crashes nodes to force an exact order of events.
  */
 final class TransactionScenario {
   static final int TIMEOUT_MS = 60_000;
@@ -82,7 +83,7 @@ final class TransactionScenario {
     until(() -> sim.now >= end);
   }
 
-  /** Long enough for a fail-over, and for markers to be sent again. */
+  /** Runs long enough for a failover, and for markers to be sent again. */
   void settle() {
     pass(3_000);
   }

@@ -38,7 +38,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Messages on three simulated nodes. Invariants 45 to 48 are checked after each step. */
+/**
+ * Tests state machines' messages and external calls across scripted failovers and restores, using
+ * bank accounts on three simulated nodes. After every step, the simulator checks that no message
+ * was lost, repeated or reordered.
+ */
 class TransferScenariosTest {
   private static final String FROM = "c0";
   private static final String TO = "s0";
@@ -223,7 +227,7 @@ class TransferScenariosTest {
     sim.begin();
   }
 
-  /** The customers go on meanwhile. */
+  /** Keeps sending transfers until a new backup exists, and returns that backup. */
   private RestoredCluster nextBackup() {
     long fromMs = sim.now / MS;
     List<RestoredCluster> found = new ArrayList<>();

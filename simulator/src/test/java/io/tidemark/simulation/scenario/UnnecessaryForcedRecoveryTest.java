@@ -14,7 +14,11 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Node 1 says that it has had a forced recovery, in its own directory and at its own address. */
+/**
+ * Tests how voters react when node 1 announces a forced recovery, in which an operator rebuilds the
+ * controller quorum from that node alone. Following it could lose data, so a voter must refuse
+ * while its own quorum still works, and follow only if it has lost its majority.
+ */
 class UnnecessaryForcedRecoveryTest {
   private final Simulation sim =
       new Simulation(

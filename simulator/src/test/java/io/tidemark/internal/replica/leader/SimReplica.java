@@ -13,7 +13,9 @@ import io.tidemark.internal.retry.RequestIdGenerator;
 import java.util.Set;
 
 /**
- * Sees into a replica's core, and builds one with a mistake, for a shell outside of this package.
+ * Gives the simulator access to package-private parts of {@link ReplicaCore}. Some methods expose a
+ * leader's view of its in-sync replicas (ISR) to the invariant checks. The others build replicas
+ * with one deliberate bug each, to show that those checks detect it.
  */
 public final class SimReplica {
   private SimReplica() {}
@@ -27,12 +29,12 @@ public final class SimReplica {
     return leader.leading().inSyncReplicas().isPending();
   }
 
-  /** The partition epoch by which this leader goes. */
+  /** Returns the partition epoch of the latest partition state that this leader knows. */
   public static int partitionEpoch(ReplicaCore leader) {
     return leader.leading().inSyncReplicas().view().state().partitionEpoch();
   }
 
-  /** Takes followers in that lack what an older leader may have committed. */
+  /** Adds followers to the ISR that lack records which an earlier leader may have committed. */
   public static ReplicaCore expandingWithoutEpochStart(
       int self, PartitionId partition, ReplicaSettings settings, ReplicationThrottle throttle) {
     return new ReplicaCore(self, partition, settings, throttle) {
@@ -48,7 +50,7 @@ public final class SimReplica {
     };
   }
 
-  /** Commits without the follower that it has just proposed. */
+  /** Commits without waiting for a follower that it has asked the controller to add to the ISR. */
   public static ReplicaCore committingWithoutProposed(
       int self, PartitionId partition, ReplicaSettings settings, ReplicationThrottle throttle) {
     return new ReplicaCore(self, partition, settings, throttle) {
@@ -64,7 +66,9 @@ public final class SimReplica {
     };
   }
 
-  /** Takes a proposal back as soon as one copy of it is rejected. */
+  /**
+   * Forgets a proposed ISR change when it is rejected, although a duplicate may still be accepted.
+   */
   public static ReplicaCore forgettingRefusedProposals(
       int self, PartitionId partition, ReplicaSettings settings, ReplicationThrottle throttle) {
     return new ReplicaCore(self, partition, settings, throttle) {
@@ -84,7 +88,9 @@ public final class SimReplica {
     };
   }
 
-  /** Answers with the latest offset without a question to anyone. */
+  /**
+   * Reports its latest offset without confirming with other replicas that it is still the leader.
+   */
   public static ReplicaCore answeringUnconfirmed(
       int self, PartitionId partition, ReplicaSettings settings, ReplicationThrottle throttle) {
     return new ReplicaCore(self, partition, settings, throttle) {
@@ -100,7 +106,7 @@ public final class SimReplica {
     };
   }
 
-  /** Believes that a follower lacks nothing before its log's start. */
+  /** Treats a follower's log as complete even if it starts after the leader's. */
   public static ReplicaCore trustingAnyStart(
       int self, PartitionId partition, ReplicaSettings settings, ReplicationThrottle throttle) {
     return new ReplicaCore(self, partition, settings, throttle) {
@@ -116,7 +122,9 @@ public final class SimReplica {
     };
   }
 
-  /** Leads and follows with a part of a cleaned log. */
+  /**
+   * Keeps an incomplete copy of a compacted log when its role changes, instead of discarding it.
+   */
   public static ReplicaCore keepingHalfCopies(
       int self, PartitionId partition, ReplicaSettings settings, ReplicationThrottle throttle) {
     return new ReplicaCore(self, partition, settings, throttle) {

@@ -6,7 +6,12 @@ import io.tidemark.internal.replication.PauseAwareTimer;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 
-/** Builds a leader that treats slow followers wrongly, for a shell outside of this package. */
+/**
+ * Builds partition leaders with a deliberate bug in {@link SlowFollowerDetector}, which removes
+ * slow followers from the in-sync replicas so that they do not delay writes. The simulator must
+ * detect each {@link Mistake}. The class lives in this package because it overrides package-private
+ * methods.
+ */
 public final class SimSlowFollowers {
   public enum Mistake {
     KEPT,

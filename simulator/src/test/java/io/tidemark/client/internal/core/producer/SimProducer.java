@@ -20,10 +20,14 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 
-/** A producer's core, for a shell outside of this package. */
+/**
+ * Lets the simulator's clients drive the real {@link ProducerCore}, which batches, sends and
+ * retries records. It translates the core's effects into calls of a {@link Shell}. The caller
+ * identifies each record by a number, its token.
+ */
 public final class SimProducer {
 
-  /** What the shell does for it. */
+  /** The simulated client that sends the producer's requests and receives each record's outcome. */
   public interface Shell {
     void send(long requestId, int broker, ProduceRequest request);
 
@@ -44,7 +48,8 @@ public final class SimProducer {
   public UnaryOperator<ProducerRecord<ByteBuffer, ByteBuffer>> keys = UnaryOperator.identity();
 
   /**
-   * @param batchBytes with 1, each record fills a batch, and as many are under way as may be
+   * @param batchBytes the batch size; 1 gives each record its own batch, which maximizes the
+   *     requests in flight
    */
   public SimProducer(
       String topic, Acks acks, int batchBytes, Duration deliveryTimeout, Shell shell) {
@@ -56,7 +61,8 @@ public final class SimProducer {
             Compression.NONE,
             deliveryTimeout,
 
-            // As the defaults have it: 3 s of 2 minutes.
+            // The same ratio as the defaults: a request timeout of 3 s for a delivery timeout of 2
+            // minutes.
             Duration.ofMillis(Math.max(250, deliveryTimeout.toMillis() / 40)),
             Duration.ofMillis(40));
     this.topic = topic;

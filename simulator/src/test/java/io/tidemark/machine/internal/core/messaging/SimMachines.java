@@ -7,7 +7,10 @@ import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import java.nio.ByteBuffer;
 
-/** Reads the records of machines for the simulator. */
+/**
+ * Classifies and decodes the log records of replicated state machines, so that the simulator can
+ * check which messages, timers and external calls were committed.
+ */
 public final class SimMachines {
   private SimMachines() {}
 
@@ -23,14 +26,17 @@ public final class SimMachines {
     return MachineRecords.kindOf(it.key()) == PendingMessages.KIND && PendingMessages.isMessage(it);
   }
 
-  /** The type whose messages this record acknowledges; or null. */
+  /** Returns the receiving machine type if the record acknowledges messages, and otherwise null. */
   public static String acknowledgedType(Record it) {
     return MachineRecords.kindOf(it.key()) == PendingMessages.KIND && !isMessage(it)
         ? MachineRecords.nameOf(it.key())
         : null;
   }
 
-  /** The machine and the key of a timer, a call or a parked message. */
+  /**
+   * Identifies a timer, an external call or a parked message (one set aside because its handler
+   * failed) by its state machine's ID and its key.
+   */
   public record Work(String id, String key) {}
 
   /** Null for a record of another kind. */
