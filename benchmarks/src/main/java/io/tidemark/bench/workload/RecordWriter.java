@@ -130,9 +130,9 @@ public final class RecordWriter {
             key.of(number, since),
             ByteBuffer.wrap(random, at, target.size()));
     if (target.commitNanos() == 0) {
-      target.producer().send(record, new AckCallback(since));
+      target.producer().send(record, new AckCallback(number, since));
     } else {
-      transactionAt(since).send(record, new AckCallback(since));
+      transactionAt(since).send(record, new AckCallback(number, since));
     }
   }
 
@@ -153,11 +153,13 @@ public final class RecordWriter {
     return transaction;
   }
 
-  /** Has only one field, because an instance exists for every record in flight. */
+  /** Is kept small, because an instance exists for every record in flight. */
   private final class AckCallback implements SendCallback {
+    private final long number;
     private final long since;
 
-    AckCallback(long since) {
+    AckCallback(long number, long since) {
+      this.number = number;
       this.since = since;
     }
 
@@ -165,7 +167,7 @@ public final class RecordWriter {
     public void onCompletion(RecordMetadata written, Throwable failure) {
       inFlight.give();
       if (failure == null) {
-        tally.acknowledged(written.partition(), since, System.nanoTime());
+        tally.acknowledged(number, since, System.nanoTime());
       } else {
         tally.failed(failure.getMessage());
       }
