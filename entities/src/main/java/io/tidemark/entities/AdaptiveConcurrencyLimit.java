@@ -1,11 +1,12 @@
 package io.tidemark.entities;
 
 /**
- * Computes how many requests {@code EntityCalls} may have in flight to entities at a time.
+ * Computes how many requests {@code EntityCalls}, the overload protection on the caller's node, may
+ * have in flight to entities at a time.
  *
  * <p>Too few requests leave the entities idle, while too many wait in mailboxes, where they can no
  * longer be rejected. Like TCP Vegas, this class compares the current latency with the lowest one
- * seen, takes the difference for queueing time, and adjusts the limit to keep that time short. All
+ * seen, treats the difference as queueing time, and adjusts the limit to keep that time short. All
  * times are monotonic nanoseconds.
  */
 final class AdaptiveConcurrencyLimit {

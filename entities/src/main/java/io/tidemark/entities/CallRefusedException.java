@@ -5,7 +5,9 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
 /**
- * {@code EntityCalls} has not sent a call, and never will. It is safe to repeat the call.
+ * Signals that {@code EntityCalls}, which limits the requests in flight to sharded entities, has
+ * rejected a request without sending it. The entity will never receive the request, so it is safe
+ * to retry.
  *
  * <p>The error code is {@link ErrorCode#OVERLOADED}, {@link ErrorCode#REQUEST_TIMED_OUT} or {@link
  * ErrorCode#CLIENT_CLOSED}.

@@ -11,13 +11,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Decides when {@code EntityCalls} sends a request to an entity, and when it rejects the request
- * instead.
+ * Decides when {@code EntityCalls}, the overload protection for sharded entities, sends a request
+ * to an entity, and when it rejects the request instead.
  *
  * <p>A request in an overloaded entity's mailbox still runs after its caller has given up. Requests
- * beyond the {@link AdaptiveConcurrencyLimit} therefore wait here, on the caller's node, and are
- * rejected when a reply could no longer arrive in time. Entities are served round-robin, so a busy
- * entity delays only its own requests. All times are monotonic nanoseconds.
+ * beyond the current limit on requests in flight ({@link AdaptiveConcurrencyLimit}) therefore wait
+ * here, on the caller's node, and are rejected when a reply could no longer arrive in time.
+ * Entities are served round-robin, so a busy entity delays only its own requests. All times are
+ * monotonic nanoseconds.
  *
  * <p>Invariant: each request is either started or rejected, exactly once, and the requests to one
  * entity start in the order in which they were added.

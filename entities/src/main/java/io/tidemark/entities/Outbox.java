@@ -63,9 +63,10 @@ import java.util.function.Function;
  * }</pre>
  *
  * <p>The events are themselves stored in a topic. The nodes share its partitions through the
- * consumer group {@code tidemark-outbox-NAME}, whose offsets never expire. For state machines, an
- * at sign and their topic are appended to that name. Compaction keeps all unpublished events, even
- * while the outbox is stopped, so {@code remove} an outbox that you no longer need.
+ * consumer group {@code tidemark-outbox-NAME}, whose offsets never expire. For state machines, the
+ * group's name also ends with an at sign and the name of the state machine type's topic. Compaction
+ * keeps all unpublished events, even while the outbox is stopped, so {@code remove} an outbox that
+ * you no longer need.
  *
  * <p>If your function throws or a topic cannot accept a record, the event is retried and reported
  * in the cluster's status until it succeeds or you {@link #skip} it. Later events of the same

@@ -25,7 +25,10 @@ import scala.collection.immutable.Seq;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.OptionConverters;
 
-/** {@link JournalQueries} for Akka's Scala API. */
+/**
+ * Adapts {@link JournalQueries}, the replicated journal's persistence queries such as {@code
+ * eventsByTag}, to Akka's Scala interfaces.
+ */
 record ScalaJournalQueries(JournalQueries queries, Persistence persistence)
     implements CurrentEventsByPersistenceIdQuery,
         EventsByPersistenceIdQuery,

@@ -17,8 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Serves the routes of Akka Management over plain HTTP with Tidemark's connection limits, so that
- * idle connections cannot lock out health checks.
+ * Serves the routes of Akka Management over plain HTTP behind a proxy in the same JVM that limits
+ * the open connections, so that idle connections cannot lock out health checks.
  *
  * <pre>{@code
  * TidemarkManagement.start(system)

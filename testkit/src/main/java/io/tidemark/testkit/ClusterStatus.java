@@ -5,8 +5,8 @@ import akka.annotation.DoNotInherit;
 import java.util.Map;
 
 /**
- * The cluster's health as one node sees it, which is what {@code bin/tidemark status} shows. Do not
- * implement this interface, because later releases may add methods.
+ * The health of a test cluster as one node sees it, which is what {@code bin/tidemark status}
+ * shows. Do not implement this interface, because later releases may add methods.
  */
 @DoNotInherit
 @ApiMayChange

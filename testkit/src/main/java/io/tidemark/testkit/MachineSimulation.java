@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Configures a randomized test of one state machine type under simulated faults. Instances are
- * immutable, so each {@code with} method returns a new simulation. A rule fails if it returns false
- * or throws, so rules can use assertions.
+ * immutable, so each {@code with} method returns a new simulation. The test adds <em>rules</em>,
+ * which are conditions that the states or replies must meet. A rule fails if it returns false or
+ * throws, so rules can use assertions.
  *
  * <pre>{@code
  * MachineTestKit.simulation(ACCOUNT, random -> new Withdraw(random.nextInt(100)))

@@ -53,7 +53,8 @@ import org.jspecify.annotations.Nullable;
  * and steps if:
  *
  * <ul>
- *   <li>a rule is violated or any handler throws;
+ *   <li>a condition that the test has declared for states or replies is violated, or any handler
+ *       throws;
  *   <li>a handler modifies the state that it was given;
  *   <li>an event handler is not deterministic, for example because it depends on the iteration
  *       order of {@code Set.of} or {@code Map.of}. To vary that order, the kit attaches an agent to

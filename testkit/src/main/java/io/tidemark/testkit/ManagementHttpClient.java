@@ -11,7 +11,11 @@ import java.net.URLConnection;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Asks a node over HTTP, as a deployment's scripts do. */
+/**
+ * Reads a node's readiness and the cluster's status from the node's HTTP management port. Tests
+ * that run each node in its own JVM use it to wait for the cluster through the same endpoints as a
+ * real deployment's scripts.
+ */
 record ManagementHttpClient(int port) {
   static final String SETTING = "akka.management.http.port";
 

@@ -14,8 +14,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Performs operational procedures on a {@link TidemarkProcesses} cluster, such as scaling, rolling
- * deployments and restores.
+ * Performs operational procedures such as scaling, rolling deployments and restores on a test
+ * cluster with one JVM per node ({@link TidemarkProcesses}), so that a test can check how the
+ * application copes with them.
  *
  * <pre>{@code
  * Operator operator = Operator.of(cluster);

@@ -8,9 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Checks that an application's Akka settings leave a node what it needs. The application's settings
- * override {@code tidemark-node.conf}, so a line such as {@code akka.cluster.roles = [backend]}
- * would otherwise silently keep all replicas from starting.
+ * Checks at startup that the application has not overridden Akka settings that a node requires. The
+ * application's settings override {@code tidemark-node.conf}, so a line such as {@code
+ * akka.cluster.roles = [backend]} would otherwise remove Tidemark's own cluster role, and silently
+ * keep all replicas from starting.
  */
 public final class HostSettingsCheck {
   /** The cluster role of the members that run a Tidemark node. */

@@ -8,8 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Lets an optional module start together with the node, without causing a node to start. The module
- * thus stays inactive in unit tests that load the application's settings.
+ * Holds callbacks that run when the Tidemark node of this actor system starts. Optional features,
+ * such as fast failover, register here because calling {@code Tidemark.get} would itself start a
+ * node. They thus stay inactive in unit tests that load the application's settings but never start
+ * a node.
  */
 public final class NodeStartHooks implements Extension {
   private static final AbstractExtensionId<NodeStartHooks> ID =

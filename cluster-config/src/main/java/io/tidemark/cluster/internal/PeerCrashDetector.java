@@ -20,12 +20,13 @@ import java.util.function.Function;
 
 /**
  * Detects within milliseconds that another node's process has exited, so that failover need not
- * wait for a session timeout.
+ * wait for the session timeout, after which the controller fences a node whose heartbeats have
+ * stopped.
  *
- * <p>It keeps an idle TCP connection to each peer's liveness port. When a process exits, its
- * operating system closes that connection and refuses the next one. A power failure or network
- * partition gives no such signal, and is left to the session timeout. A false alarm moves
- * leaderships but loses no data.
+ * <p>It keeps an idle TCP connection to a port that each peer keeps open for this purpose. When a
+ * process exits, its operating system closes that connection and refuses the next one. A power
+ * failure or network partition gives no such signal, and is left to the session timeout. A false
+ * alarm moves leaderships but loses no data.
  */
 public final class PeerCrashDetector {
   /** The longest pause before the next connection to a node. */

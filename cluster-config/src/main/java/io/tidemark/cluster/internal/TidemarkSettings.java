@@ -37,17 +37,22 @@ import java.util.UUID;
  * A node's settings, parsed from the {@code tidemark} section of the configuration. They are
  * validated at startup, so that a mistake is reported with its path and the allowed values.
  *
- * @param brokerId −1 for a node without storage that has none
- * @param voters {@code host:port} of the first voters' actor systems; the quorum records the
- *     current ones
+ * @param brokerId this node's ID, or −1 if none is configured, which is allowed only for a node
+ *     that stores no data
+ * @param voters the Akka addresses ({@code host:port}) of the controller quorum's initial voters;
+ *     later changes of the voters are recorded in the cluster metadata
  * @param bootstrap how the voters form the quorum at the first start
- * @param journal the path of the journal plugin that partitions write to
- * @param throttledRate bytes a second for replicas out of sync, each way; 0 for no limit
- * @param reassignmentRate bytes a second for replicas that move to this node; 0 for no limit
- * @param maxDiskUsagePercent in percent; above it, no replica moves to this node
- * @param maxMessageBytes the largest message that the transport takes
+ * @param journal the configuration path of the local journal plugin, which stores the partitions'
+ *     logs
+ * @param throttledRate the limit, in bytes per second, on replication to replicas outside the ISR,
+ *     applied separately to sending and receiving; 0 for no limit
+ * @param reassignmentRate the limit, in bytes per second, on copying replicas that are being moved
+ *     to this node; 0 for no limit
+ * @param maxDiskUsagePercent the disk usage above which no replica is moved to this node
+ * @param maxMessageBytes the maximum frame size of Artery, Akka's remoting transport
  * @param compressesHeaders whether Artery compresses actor references or manifests
- * @param archive null without a store for backups
+ * @param archive the settings for copying records to the object store, or null if no object store
+ *     is configured
  */
 public record TidemarkSettings(
     int brokerId,

@@ -13,8 +13,8 @@ import org.apache.kafka.common.requests.RequestHeader;
  *
  * <p>Two bytes on the wire can become several Java objects, so a small malicious request could
  * exhaust the heap. Kafka's generated parsers therefore read through this class, which counts the
- * fields as they are read. The count also gives the heap estimate that {@link
- * KafkaRequestMemoryLimiter} needs.
+ * fields as they are read. The count also gives an estimate of the request's heap usage, with which
+ * {@link KafkaRequestMemoryLimiter} limits the total for all requests.
  */
 final class BoundedRequestParser extends ByteBufferAccessor {
   private static final int MAX_HEADER_BYTES = 64 << 10;

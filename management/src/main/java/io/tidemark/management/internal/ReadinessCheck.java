@@ -13,10 +13,10 @@ import java.util.function.Supplier;
  * The readiness check for Akka Management, which keeps a rolling restart from stopping the next
  * node before this one can stand in for it. It uses only local state, and answers immediately.
  *
- * <p>A node is ready while it is accepted by a working controller and is not waiting to become a
- * voter in the controller quorum. In addition, it must have caught up once since it started: its
- * replicas must have been running and in sync, with their state machines and the entities' journal
- * loaded. A replica that falls behind later does not make the node unready.
+ * <p>A node is ready while it is registered with an active controller, is not fenced, and is not
+ * waiting to become a voter in the controller quorum. In addition, it must have caught up once
+ * since it started: its replicas must have been running and in sync, with their state machines and
+ * the entities' journal loaded. A replica that falls behind later does not make the node unready.
  */
 public final class ReadinessCheck implements Supplier<CompletionStage<Boolean>> {
   private final Node node;

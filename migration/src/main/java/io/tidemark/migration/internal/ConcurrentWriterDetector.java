@@ -17,9 +17,9 @@ import java.util.stream.Stream;
  * Fails a journal migration if another process writes to the target database during the copy.
  *
  * <p>A SQL database must stay writable for the migration, so an application that was started too
- * early could change entities that have already been verified. This class compares each entity's
- * {@link EntityFingerprint} between checks, and tolerates changes only to the entities being
- * copied. It does nothing for other kinds of target.
+ * early could change entities that have already been verified. This class compares a summary of
+ * each entity's stored data ({@link EntityFingerprint}) between checks, and tolerates changes only
+ * to the entities being copied. It does nothing for other kinds of target.
  */
 final class ConcurrentWriterDetector {
   private final StoredJournal target;

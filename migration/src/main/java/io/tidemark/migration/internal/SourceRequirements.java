@@ -16,8 +16,9 @@ import java.util.stream.Stream;
  * offset store, both journals would look equal although data is missing. And if the source stays
  * writable, a forgotten old node could write events that are never copied.
  *
- * @param projections the projections that will continue after the migrated events, whose offsets
- *     must be found
+ * @param projections the names of the projections that will process only new events after the
+ *     migration. The source must have offsets for them, to prove that they have processed the old
+ *     events
  * @param needsSnapshots whether a snapshot must cover the deleted events of each entity
  * @param closesSource whether the source must reject writes after the migration
  */

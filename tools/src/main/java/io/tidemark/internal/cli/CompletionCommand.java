@@ -10,7 +10,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Prints the script with which a shell completes commands and options. */
+/**
+ * Implements {@code tidemark completion}, which prints a script that gives Bash and Zsh tab
+ * completion for Tidemark's commands and options.
+ */
 @Command(
     name = "completion",
     mixinStandardHelpOptions = true,

@@ -7,13 +7,16 @@ import java.util.UUID;
 import java.util.function.IntSupplier;
 
 /**
- * The node's identity, broker and replicas, which {@link StandbyHost} needs to run state machines
- * and replicated journals on this node.
+ * Bundles what a node passes to {@link StandbyHost}, the class that runs state machines and
+ * replicated journals on top of the node's replicas: the node's identity, and access to its broker
+ * and to local and remote replicas.
  *
- * @param incarnation of this process
- * @param voters returns how many voters the quorum is meant to have, which is the minimum number of
- *     brokers
- * @param address {@code host:port} of its actor system
+ * @param self this node's broker ID
+ * @param incarnation an ID that distinguishes this run of the node from runs before and after a
+ *     restart
+ * @param voters returns how many voters the controller quorum is meant to have, and thus how many
+ *     brokers to expect at least
+ * @param address the {@code host:port} of this node's actor system
  */
 public record HostingContext(
     int self,

@@ -48,9 +48,10 @@ import java.util.stream.IntStream;
  * Gives a node access to one replicated journal, the topic in which Akka Persistence entities store
  * their events, snapshots and durable state.
  *
- * <p>It sends commands to the partition leaders, reads records from a local replica where possible,
- * and limits the memory of concurrent reads. {@link #host} also starts a {@link JournalState} for
- * each of the node's own replicas. The topic is created on first use.
+ * <p>It sends writes, such as appends and deletions, to the partition leaders, reads records from a
+ * local replica where possible, and limits the memory of concurrent reads. {@link #host} also
+ * starts a {@link JournalState}, the in-memory index of the entities' latest records, for each of
+ * the node's own replicas. The topic is created on first use.
  */
 public final class NodeJournal implements JournalPartitions {
 

@@ -21,11 +21,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 
 /**
- * Keeps a node's {@link NodeJournal} for each replicated journal. This class is thread-safe.
+ * Keeps one {@link NodeJournal}, the object through which this node reads, writes and serves a
+ * replicated journal, for each such journal in the cluster. This class is thread-safe.
  *
  * <p>The controller may make any node with a replica the leader of a journal partition. This class
- * therefore watches the metadata and hosts every journal whose topic exists, even if the
- * application on this node never uses it.
+ * therefore watches the metadata and starts the actors that serve requests for every journal whose
+ * topic exists, even if the application on this node never uses it.
  */
 public final class NodeJournalRegistry implements NodeObserver {
   private static final Logger LOG = EscapingLogger.of(NodeJournalRegistry.class);

@@ -44,11 +44,11 @@ import java.util.function.Function;
 /**
  * Runs the state machine types and replicated journals of one node. This class is thread-safe.
  *
- * <p>Each of them stores its data in a topic, which this class asks the controller to create. For
- * every local replica of such a topic, it starts an actor with a {@link Standby}. That actor
- * applies the committed records to its in-memory state, so that the replica can take over quickly
- * when it becomes the leader. The actors start and stop as the metadata assigns replicas to this
- * node.
+ * <p>Each type and each journal stores its data in a topic, which this class asks the controller to
+ * create. For every local replica of such a topic, it starts an actor that runs a {@link Standby}.
+ * The standby continuously applies the committed records to the state machines, or to the journal's
+ * in-memory index, so that the replica can take over quickly when it becomes the leader. The actors
+ * start and stop as the metadata assigns replicas to this node.
  */
 public final class StandbyHost implements NodeObserver {
 

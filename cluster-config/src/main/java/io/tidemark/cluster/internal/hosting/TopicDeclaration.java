@@ -8,9 +8,10 @@ import java.util.Optional;
 
 /**
  * Describes the topic that a state machine type or a replicated journal needs, as declared by the
- * application on this node. The controller creates the topic from it if the topic does not exist.
+ * application on this node. The controller creates the topic from this description if the topic
+ * does not exist.
  *
- * @param defaults further settings of a new topic
+ * @param defaults the topic configuration to use if the topic has to be created
  */
 public record TopicDeclaration(
     String topic, int partitions, Map<String, String> defaults, DeclaredRetention retention) {

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 
 /**
  * Tells the controller that this node runs a state machine type or a replicated journal, which also
- * creates its topic if necessary. It repeats the {@link TopicDeclaration} whenever the metadata
- * does not list this node for the topic, as after a restart or a restore. This class is
- * thread-safe.
+ * creates its topic if necessary. It repeats this request, which carries the topic's name,
+ * partition count and settings, whenever the metadata does not list this node as running that type
+ * or journal, as after a restart or a restore from a backup. This class is thread-safe.
  */
 final class TopicDeclarationSender {
 

@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 /**
  * Makes this node join the Akka cluster that the active controller belongs to, without the need for
  * seed nodes. It periodically asks other nodes about their membership, and carries out the
- * decisions of {@link ClusterJoinCore}.
+ * decisions of {@link ClusterJoinCore} on whether to join a cluster or form a new one.
  */
 public final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Command> {
   public static final String NAME = "tidemark-join";

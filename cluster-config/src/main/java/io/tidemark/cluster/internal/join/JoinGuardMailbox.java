@@ -36,9 +36,9 @@ import scala.Option;
  *
  * <p>Akka's own join check compares only configuration. This class therefore replaces the mailbox
  * of Akka's cluster daemon, and delays each join request until both nodes have accepted each
- * other's {@link NodeIdentity}. That covers seed nodes, Cluster Bootstrap and {@link
- * ClusterJoinActor} alike. The identity is requested with an {@link Identify} message, so that
- * members without Tidemark can respond and join too.
+ * other's {@link NodeIdentity}, which includes the Tidemark cluster ID. That covers seed nodes,
+ * Cluster Bootstrap and Tidemark's own automatic joining alike. The identity is requested with an
+ * {@link Identify} message, so that members without Tidemark can respond and join too.
  */
 public final class JoinGuardMailbox
     implements MailboxType, ProducesMessageQueue<UnboundedMailbox.MessageQueue> {

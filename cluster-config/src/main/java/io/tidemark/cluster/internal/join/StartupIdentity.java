@@ -15,8 +15,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Builds a node's provisional identity from its settings and data directory. The node uses it to
- * reject peers of other clusters during startup, before it has read its metadata log.
+ * Tells a starting node which Tidemark cluster it belongs to, before the node has read its copy of
+ * the cluster metadata. It takes the cluster ID and directory ID from the storage directory, and
+ * the broker ID and voters from the settings. Nodes compare these values, so that even a node that
+ * is still starting rejects peers from another cluster.
  */
 public final class StartupIdentity {
   private StartupIdentity() {}

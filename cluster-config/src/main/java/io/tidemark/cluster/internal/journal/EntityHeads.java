@@ -11,15 +11,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The highest sequence number and the last offset of an entity's events, snapshots and durable
- * state, as the partition's leader saw them at one instant. A recovery starts from these heads
- * without writing to the log.
+ * The answer of a replicated journal's partition leader to a recovering entity that asks where its
+ * stored data ends. For each of the entity's events, snapshots and durable state, it contains a
+ * <em>head</em>: the highest sequence number and the log offset of the last record. The recovery
+ * then reads the records from those offsets, and need not write anything to the log.
  *
- * <p>Invariant: the leader reports them only while none of the entity's writes is uncommitted, so
- * they include every write that it has accepted (J8).
+ * <p>Invariant: the leader gives this answer only while none of the entity's writes is uncommitted,
+ * so the heads include every write that the leader has accepted (J8).
  *
- * @param position the heads reflect all records below this offset
- * @param timeMs the leader's timestamp for new records, from which the deadlines of writes follow
+ * @param position the log offset below which all records are reflected in the heads
+ * @param timeMs the time on the leader's clock for record timestamps, from which the entity's node
+ *     computes the deadlines of its later writes
  */
 public record EntityHeads(
     StreamHead events, StreamHead snapshots, StreamHead state, long position, long timeMs) {

@@ -13,9 +13,10 @@ import java.util.List;
  * A command that a node sends to the leader of one partition of the replicated journal, for example
  * to append an entity's events.
  *
- * <p>Commands refer to streams, which are the records with one key (see {@link StreamId}). The
- * leader checks only a stream's head, that is, its highest sequence number and the offset of its
- * last record. It never deserializes events, so it does not need the application's classes.
+ * <p>Commands refer to <em>streams</em>. A stream is the sequence of records that holds one
+ * entity's events, its snapshots or its durable state. The leader checks only a stream's head, that
+ * is, its highest sequence number and the offset of its last record. It never deserializes events,
+ * so it does not need the application's classes.
  */
 public sealed interface JournalCommand {
   /** For a condition that is not checked. */

@@ -13,8 +13,9 @@ import java.util.function.Supplier;
  * replicated journal. It hides routing and retries, so that the stores run unchanged on a real node
  * and in the simulator.
  *
- * <p>Calls to {@link #run} and {@link #head} for one partition take effect in the order in which
- * they were made. A command that fails may still have taken effect.
+ * <p>Within one partition, commands such as appends ({@link #run}) and lookups of an entity's last
+ * record ({@link #head}) take effect in the order in which they were made. A command that fails may
+ * still have taken effect.
  */
 public interface JournalPartitions {
   JournalTopic journal();

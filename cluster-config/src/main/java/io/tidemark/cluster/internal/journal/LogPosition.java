@@ -10,9 +10,9 @@ import io.tidemark.internal.stream.FieldWriter;
  * backup. The position therefore includes the topic and the preceding record's leader epoch, which
  * lets a replica detect that the reader has seen a different history.
  *
- * @param journal a hash of the topic's ID; 0 when unknown
- * @param offset of the next record
- * @param epoch leader epoch of the record before it; −1 when unknown
+ * @param journal a hash of the ID of the journal's topic, or 0 if unknown
+ * @param offset the offset of the next record to read
+ * @param epoch the leader epoch of the record before {@code offset}, or −1 if unknown
  */
 public record LogPosition(int journal, long offset, int epoch) {
   public static final LogPosition START = new LogPosition(0, 0, -1);

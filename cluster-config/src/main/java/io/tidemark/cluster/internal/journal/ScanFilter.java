@@ -4,11 +4,12 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Selects the journal records that a {@link ScanRequest} returns. A record must match at least one
- * of the keys in {@code terms}, such as a tag or an entity type, and its entity must be within the
- * inclusive range of Akka Persistence slices.
+ * Selects the records that a replica of the replicated journal returns to a query such as {@code
+ * eventsByTag}. A record must match at least one of the criteria in {@code terms}, such as a tag or
+ * an entity type, and its entity must be within the inclusive range of Akka Persistence slices.
  *
- * @param needsValues if false, a scan may leave the values out
+ * @param needsValues false if the query needs no event or state payloads, as when it lists
+ *     persistence IDs, so that the replica may omit them
  */
 public record ScanFilter(List<IndexKey> terms, int minSlice, int maxSlice, boolean needsValues) {
   private static final int MAX_TERMS = 4;

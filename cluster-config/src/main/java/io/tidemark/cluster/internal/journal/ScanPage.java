@@ -8,16 +8,22 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * One page of matching journal records, in response to a {@link ScanRequest}, with the position at
- * which the next request continues.
+ * A replica's response to a {@link ScanRequest}, with which a query such as {@code eventsByTag}
+ * reads one partition of the replicated journal page by page. It contains the matching records and
+ * the position at which the next request continues.
  *
- * @param diverges whether the scan's position is not in this log's history
- * @param isCut whether it ends early because of its size
- * @param next where the scan continues; if it diverges, the end of the common history
- * @param end of the records that the replica has applied
- * @param lastEntry offset of the last record of any entity below that end; −1 for none
- * @param lastPurge offset of the last purge below that end; −1 for none
- * @param cleanedTo the cleaner may have removed records because of those below this offset
+ * @param diverges true if the query has read records that this log does not contain, for example
+ *     because the log was since restored from a backup
+ * @param isCut true if the page ends early because it has reached its size limit
+ * @param next the position for the next request or, if {@code diverges} is true, the position up to
+ *     which the query's history and this log agree
+ * @param end the end of the committed records that the replica has indexed so far
+ * @param lastEntry the offset of the last record of any entity before {@code end}, or −1 if there
+ *     is none
+ * @param lastPurge the offset of the last purge (complete erasure of an entity) before {@code end},
+ *     or −1 if there is none
+ * @param cleanedTo how far log compaction has come: a record may have been removed because a newer
+ *     record below this offset supersedes it
  */
 public record ScanPage(
     boolean diverges,

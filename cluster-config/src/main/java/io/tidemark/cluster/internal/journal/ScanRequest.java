@@ -9,9 +9,10 @@ import java.nio.ByteBuffer;
  * filter, in log order. Queries across entities, such as {@code eventsByTag} and {@code
  * eventsBySlices}, are a series of these requests.
  *
- * @param until the offset at which it ends
- * @param maxBytes size of the page, which its first record may exceed. With 0, the replica only
- *     checks the position, and reads nothing
+ * @param until the offset at which the replica stops reading
+ * @param maxBytes the size limit of the response, which only the first record may exceed. With 0,
+ *     the replica reads no records, and only checks that the start position {@code from} exists in
+ *     its log
  */
 public record ScanRequest(ScanFilter filter, LogPosition from, long until, int maxBytes) {
   public static ScanRequest check(LogPosition position) {

@@ -12,12 +12,14 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * One result of a {@link ScanRequest}: a record of the replicated journal, with the entity that it
- * belongs to and its place in the log. It can also report that the entity was purged, that is,
- * completely erased.
+ * A record that a replica of the replicated journal returns to a query such as {@code eventsByTag},
+ * with the entity that it belongs to and its place in the log. It can also report that the entity
+ * was purged, that is, completely erased.
  *
- * @param link has the number 0 for a purge
- * @param value an encoded {@link JournalRecord}, or empty. The purge of a state has its deletion
+ * @param link the record's sequence number (0 for a purge) and the offset of the entity's previous
+ *     record
+ * @param value the encoded events or state, or empty if there is no payload to return. For the
+ *     purge of a durable state, it encodes a deletion, so that queries report the state as deleted
  */
 public record ScannedRecord(
     StreamId id, long offset, int epoch, StreamLinkHeader link, Status status, ByteBuffer value) {

@@ -9,9 +9,11 @@ import java.util.Optional;
  * One event of a persistent entity as the replicated journal stores it, corresponding to Akka's
  * {@code PersistentRepr}.
  *
- * @param timestamp ms since the epoch, on the writer's clock
- * @param writer Akka's ID of the actor's incarnation
- * @param adapterManifest from the journal's event adapter; empty without one
+ * @param timestamp the time of the write on the writing node's clock, in milliseconds since 1970
+ * @param writer Akka's {@code writerUuid}, which identifies the actor instance that persisted the
+ *     event
+ * @param adapterManifest the manifest that the application's {@code EventAdapter} gave the event,
+ *     or empty if there is no adapter
  */
 public record StoredEvent(
     long sequenceNr,

@@ -40,9 +40,9 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Passes the requests of Tidemark clients outside of the Akka cluster to this node's {@link
- * BrokerApi}. Because these clients are not trusted, it caps fetch sizes, wait times, and the size
- * and number of requests to the controller.
+ * Passes the requests of Tidemark clients outside of the Akka cluster to this node's broker, which
+ * serves requests such as produce and fetch. Because these clients are not trusted, it caps fetch
+ * sizes, wait times, and the size and number of requests to the controller.
  */
 final class ClientPortRequestHandler implements ClientRequestHandler {
   /** The request goes on to the controller, and must fit into Artery's default frame. */

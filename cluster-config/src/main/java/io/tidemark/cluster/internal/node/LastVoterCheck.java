@@ -6,9 +6,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Detects that so many voters of the controller quorum have stopped that no controller can take
- * over a stopping node's leaderships. When a whole cluster shuts down, this saves the last nodes
- * from waiting for a timeout in {@link ControlledShutdown}.
+ * Detects that so many voters of the controller quorum have stopped that no controller can be
+ * elected to move a stopping node's partition leaderships to other nodes. When a whole cluster
+ * shuts down, this saves the last nodes from waiting for that handover ({@link ControlledShutdown})
+ * until it times out.
  */
 final class LastVoterCheck {
   private LastVoterCheck() {}

@@ -3,7 +3,8 @@ package io.tidemark.cluster.internal.node;
 import akka.actor.CoordinatedShutdown;
 
 /**
- * The reason of a shutdown after a node has failed, or could not start. {@code reference.conf}
- * gives it the exit code 1, so that a supervisor does not see a success.
+ * The reason given to Akka's {@code CoordinatedShutdown} when a node has failed or could not start.
+ * {@code reference.conf} maps it to the exit code 1, so that a process supervisor such as systemd
+ * does not mistake the exit for a normal stop.
  */
 public record NodeFailed() implements CoordinatedShutdown.Reason {}

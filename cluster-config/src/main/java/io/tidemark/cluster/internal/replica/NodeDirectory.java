@@ -29,13 +29,18 @@ import org.slf4j.Logger;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Keeps the identity that is stored in a node's data directory up to date, on behalf of the node's
- * member of the controller quorum. Writes run on a blocking dispatcher, so that they do not delay
- * elections or heartbeats.
+ * Updates the files in a node's storage directory that say which cluster the directory belongs to
+ * and how current it is. Writes run on a blocking dispatcher, so that they do not delay the
+ * controller quorum's elections or heartbeats.
  *
- * <p>It records the quorum's generation, which each forced recovery raises, as well as the feature
- * level and the last known time. It gives an outdated directory a new ID, so that the cluster no
- * longer relies on its contents, and it fails a node whose broker ID is already in use.
+ * <p>It stores three values that must survive a restart. The <em>generation</em> increases whenever
+ * an operator rebuilds the quorum by force after losing most voters. The <em>feature level</em> is
+ * the cluster-wide version of the storage and wire formats. The last trusted time lets the node
+ * notice a wrong clock.
+ *
+ * <p>If the directory turns out to be outdated, this class gives it a new directory ID, so that the
+ * cluster treats it as an empty disk, and shuts the node down. It also fails a new node whose
+ * broker ID another node is using.
  */
 public final class NodeDirectory implements QuorumMemberDirectory {
   private static final Logger LOG = EscapingLogger.of(NodeDirectory.class);

@@ -23,9 +23,10 @@ import java.util.function.BooleanSupplier;
 /**
  * Opens the object store that a node uses for backups and tiered storage.
  *
- * <p>It wraps the store with checks that all nodes see the same store, and that a clone of the
- * cluster cannot write to it. It also reports a failure if only one of this node and the controller
- * has a {@code tidemark.backup.url}, because backups would then be incomplete or missing.
+ * <p>It wraps the store with checks that all nodes see the same store, and that a second cluster
+ * started from copies of the disks cannot write to the store. It also reports a failure if {@code
+ * tidemark.backup.url} is set on this node but not on the active controller, or the other way
+ * round, because backups would then be incomplete or missing.
  */
 final class ObjectStoreConnector implements FencedObjectStore.Host {
   private static final Duration INTERVAL = Duration.ofSeconds(2);

@@ -18,9 +18,10 @@ import io.tidemark.internal.wire.ReplicaMessage.Ask;
 import java.util.function.Supplier;
 
 /**
- * Routes replica requests between this node and other brokers. It sends an outgoing request to the
- * broker's registered address. It passes an incoming request to the local replica of its partition,
- * or responds with an error if none is running.
+ * Routes the requests that replicas send each other, such as a follower's Fetch, between this node
+ * and other brokers. It sends an outgoing request to the broker's registered address. It passes an
+ * incoming request to the local replica of its partition, or responds with an error if none is
+ * running.
  */
 public record PeerRequestRouter(
     DataChannels channels, LocalReplicas running, Supplier<MetadataImage> image, RequestGate gate)

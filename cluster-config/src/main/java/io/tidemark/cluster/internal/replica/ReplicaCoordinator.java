@@ -19,8 +19,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * Follows Akka's shard coordinator for the replicas while a node starts and stops. Akka publishes
- * no events about a coordinator, so this class polls during those two periods.
+ * Watches the Akka Cluster Sharding coordinator that is responsible for the replica actors. It
+ * polls, because Akka publishes no events about a coordinator.
+ *
+ * <p>At startup, it reports when this node's shard region has registered with the coordinator,
+ * since no replica can start before that. At shutdown, it stops a coordinator on this node if all
+ * other nodes are leaving too, because Akka would otherwise wait 10 seconds for a successor.
  */
 final class ReplicaCoordinator {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);

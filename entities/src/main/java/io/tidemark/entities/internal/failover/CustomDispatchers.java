@@ -15,10 +15,11 @@ import org.slf4j.Logger;
  * entities and singletons.
  *
  * <p>With fast failover, an entity may run only while its node holds a lease from the controller
- * quorum, and the same must apply to the streams that the entity starts. Such a stream can be
+ * quorum, and the same must apply to the Akka streams that the entity starts. Such a stream can be
  * identified only by the thread that starts it. Tidemark does not create the threads of a custom
  * dispatcher, so this class matches the names that Akka gives them. It also warns once about each
- * such dispatcher that lacks the large stacks of {@link DeepStackExecutor}.
+ * such dispatcher that lacks the large thread stacks of {@link DeepStackExecutor}, without which an
+ * entity that unstashes many commands can overflow its stack.
  */
 public final class CustomDispatchers {
   private static final Logger LOG = EscapingLogger.of(CustomDispatchers.class);

@@ -18,9 +18,10 @@ import scala.jdk.javaapi.CollectionConverters;
  * entity from running on two nodes. Tidemark's own mailbox checks it before each message, but a
  * custom mailbox does not. This class is thread-safe.
  *
- * <p>Akka offers no way to wrap such a mailbox, so {@code LeaseCheckingDispatcher} has these actors
- * suspended while the node has no lease. If neither an entity's mailbox nor its dispatcher checks
- * the lease, nothing could stop it in time, and its shard or singleton is suspended permanently.
+ * <p>Akka offers no way to wrap such a mailbox, so Tidemark's dispatcher ({@code
+ * LeaseCheckingDispatcher}) calls this class to suspend these actors while the node has no lease.
+ * If neither an entity's mailbox nor its dispatcher checks the lease, nothing could stop it in
+ * time, and its shard or singleton is suspended permanently.
  */
 final class CustomMailboxGuard {
   private static final Logger LOG = EscapingLogger.of(CustomMailboxGuard.class);

@@ -24,8 +24,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * actors. It also tells shard coordinators which nodes can accept shards.
  *
  * <p>A unit test may load the application's settings without running a Tidemark node. Nobody would
- * obtain a lease there, so the gate stays open until a node starts or {@code LateNodeStarter} sees
- * another member.
+ * obtain a lease there, so entities may run without one until a node starts or the actor system
+ * meets another cluster member with fast failover.
  */
 public final class EntityLeaseGate implements Extension {
   static final String STABLE_AFTER = "akka.cluster.split-brain-resolver.stable-after";

@@ -21,10 +21,10 @@ import org.slf4j.Logger;
  * Starts Tidemark in an actor system that is configured for fast failover but has not started its
  * node yet, as soon as it meets another cluster member with fast failover.
  *
- * <p>{@code entity-failover.conf} gives the member a cluster role, which promises that its entities
- * pause when it loses contact with the controller quorum. Other members rely on this and take those
- * entities over without Akka's usual safety delay. Only a running node can keep the promise, so
- * this actor terminates the actor system if the node cannot start.
+ * <p>{@code entity-failover.conf} gives this actor system a cluster role, which promises that its
+ * entities pause when it loses contact with the controller quorum. Other members rely on this and
+ * take those entities over without Akka's usual safety delay. Only a running node can keep the
+ * promise, so this actor terminates the actor system if the node cannot start.
  */
 final class LateNodeStarter extends AbstractActor {
   private static final Logger LOG = EscapingLogger.of(LateNodeStarter.class);

@@ -18,15 +18,16 @@ import java.util.function.IntSupplier;
  *
  * <p>A short recovery mostly waits for a partition leader to say where the entity's records end.
  * These lookups are sent in batches, which stay nearly empty if Akka's 50 permits are spread over
- * 16 partitions. A recovery therefore lends its permit out during a lookup, and gets one back,
- * ahead of new recoveries, before it reads any records.
+ * 16 partitions. A recovery therefore gives up its permit during a lookup, so that another recovery
+ * can start, and gets a permit back, ahead of new recoveries, before it reads any records.
  *
- * <p>Akka's recovery timeout runs meanwhile. So only as many additional recoveries start as have
- * finished in the last second, which is almost none when replays are long or the disk is slow.
+ * <p>Akka's recovery timeout keeps running while a recovery waits to get its permit back. So only
+ * as many additional recoveries start as have finished in the last second, which is almost none
+ * when replays are long or the disk is slow.
  *
- * <p>Invariant: at most {@code max} recoveries read records, unless one has waited 20 s to get its
- * permit back. At most ten times as many have started, not counting those whose partition is
- * unavailable.
+ * <p>Invariant: at most {@code max-concurrent-recoveries} recoveries read records, unless one has
+ * waited 20 s to get its permit back. At most ten times as many have started, not counting those
+ * whose partition is unavailable.
  */
 final class RecoveryPermits<A> {
   private static final int MAX_EXTRA_PER_PERMIT = 9;

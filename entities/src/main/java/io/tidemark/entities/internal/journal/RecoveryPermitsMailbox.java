@@ -31,8 +31,9 @@ import scala.Option;
 
 /**
  * Replaces Akka's {@code RecoveryPermitter}, the actor that enforces {@code
- * max-concurrent-recoveries}. As that actor's mailbox, it redirects all requests to an actor that
- * follows {@link RecoveryPermits}.
+ * max-concurrent-recoveries}. As that actor's mailbox, it redirects all requests to Tidemark's own
+ * actor, which lets another entity use a recovery's permit while that recovery waits for a
+ * partition leader (see {@link RecoveryPermits}).
  *
  * <p>With Akka's permitter, entities that are only waiting for a partition leader could hold all
  * permits and keep every other entity from recovering. Raising the setting instead would remove the

@@ -12,8 +12,9 @@ import java.util.stream.Collectors;
  * without a cluster. Members are identified by the UID of their actor system.
  *
  * @param up whether this node is a member that has finished joining
- * @param unreachable what the failure detectors of all members report, also this node's
- * @param plain the members without fast failover, by uid
+ * @param unreachable which member cannot reach which other member, according to the failure
+ *     detectors of all members, including this node
+ * @param plain the membership status, by UID, of each member that runs without fast failover
  */
 public record ClusterMembershipView(
     boolean up,

@@ -17,8 +17,8 @@ import java.util.UUID;
  * expire, unless the process is known to have exited. Being fenced, that is, marked as unavailable
  * by the controller, is not enough, because a fenced node can return.
  *
- * <p>An ended session never becomes valid again, so outdated metadata can delay a takeover but
- * cannot make it unsafe.
+ * <p>Such a permanently expired lease is called an <em>ended session</em>. It never becomes valid
+ * again, so outdated metadata can delay a takeover but cannot make it unsafe.
  */
 public class EndedSessions {
   /** Maximum number of remembered incarnations; older ones are no longer needed. */

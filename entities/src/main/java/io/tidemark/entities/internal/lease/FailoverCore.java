@@ -32,9 +32,10 @@ import java.util.function.Predicate;
  * own revocation shuts down.
  *
  * <p>Invariant: a member is removed only when its lease has ended permanently, or when it never had
- * one, so its entities have stopped before they start elsewhere. There are two exceptions: {@link
- * KeepMajorityFallback} decides while there is no quorum, and the application's downing provider
- * decides while some members lack fast failover (see {@link DowningRuleSelector}).
+ * one, so its entities have stopped before they start elsewhere. There are two exceptions: the side
+ * with most Akka members survives while the quorum is unavailable ({@link KeepMajorityFallback}),
+ * and the application's downing provider decides while some members lack fast failover (see {@link
+ * DowningRuleSelector}).
  */
 public class FailoverCore {
   private static final long REVOKE_AGAIN_NANOS = 200_000_000;

@@ -5,8 +5,8 @@ package io.tidemark.entities.internal.lease;
  * decisions need.
  *
  * @param address the member's {@code host:port}
- * @param uid the UID of its actor system, which is also the lower half of the UUID with which its
- *     process registers at the controller
+ * @param uid the UID of the member's actor system. It is also the lower 64 bits of the UUID under
+ *     which that process registers with the controller, which links the Akka member to its broker
  * @param reachable whether it is not down, and no member reports it as unreachable
  * @param up whether it has finished joining
  * @param older whether it joined before this node

@@ -12,12 +12,13 @@ import java.util.OptionalLong;
  *
  * <p>An isolated node cannot be told that its entities are moving elsewhere, so it must pause them
  * by itself. The node regularly asks the controller quorum to confirm its session, that is, that it
- * still counts as alive. Each confirmation extends the lease to 90% of the session timeout,
- * measured on the node's own clock from when it sent the request.
+ * still counts as alive. Each confirmation extends the lease to 90% of the session timeout (the
+ * time without heartbeats after which the controller fences a node), measured on the node's own
+ * clock from when it sent the request.
  *
- * <p>Invariant: as long as the lease is valid or can be renewed, {@link EndedSessions} allows no
- * other node to take over. This requires that the clock speeds of any two nodes differ by less than
- * 5%.
+ * <p>Invariant: as long as the lease is valid or can be renewed, the check that other nodes make
+ * before they take over its entities ({@link EndedSessions}) does not pass. This requires that the
+ * clock speeds of any two nodes differ by less than 5%.
  */
 public class SessionLease {
   /** Interval for renewals, short enough for a second attempt. */

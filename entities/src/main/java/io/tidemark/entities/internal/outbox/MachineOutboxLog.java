@@ -40,8 +40,8 @@ import java.util.function.Supplier;
  * to other topics exactly once (E14).
  *
  * <p>It reads the type's topic, skips records that are not events, and calls the application's
- * function to turn each event into messages. If that fails, only the event's partition waits, until
- * a retry succeeds or an operator skips the event.
+ * function to turn each event into the records to publish. If that fails, only the event's
+ * partition waits, until a retry succeeds or an operator skips the event.
  */
 public final class MachineOutboxLog implements OutboxLog {
   /** The name becomes a part of transactional IDs, which have at most 249 characters. */

@@ -13,7 +13,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The immutable contents of a {@code JournalOffset}: how far a query has read each partition.
+ * The immutable contents of a {@code JournalOffset}, the Akka query offset of the replicated
+ * journal: how far a query such as {@code eventsByTag} has read each partition.
  *
  * <p>Applications treat offsets as opaque, but the journal migration must decode stored offsets to
  * see whether a projection has handled all events. This class gives it that access without making

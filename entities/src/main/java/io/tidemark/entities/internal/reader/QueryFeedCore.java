@@ -11,9 +11,9 @@ import java.util.Map;
  * Supplies records to all persistence queries that run on one node against one replicated journal.
  * Managing them together lets them share their reads of new records and one memory limit.
  *
- * <p>Each query opens a {@link Feed}, which polls the query's partitions round-robin. All I/O and
- * timing go through {@link ScanPort}, so this logic can be tested deterministically. This class is
- * not thread-safe.
+ * <p>Each query opens a {@link Feed}, its handle for taking records, which polls the query's
+ * partitions round-robin. All I/O and timing go through the interface {@link ScanPort}, so this
+ * logic can be tested deterministically. This class is not thread-safe.
  */
 final class QueryFeedCore {
   /**

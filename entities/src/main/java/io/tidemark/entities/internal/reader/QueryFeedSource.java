@@ -15,8 +15,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The Akka Streams source of one persistence query, which takes journal records from the node's
- * shared {@link QueryFeedCore} and converts them into elements.
+ * The Akka Streams source of one persistence query, which takes journal records from {@link
+ * QueryFeedCore}, which reads ahead for all queries on this node, and converts them into stream
+ * elements such as event envelopes.
  *
  * <p>It takes a record only when there is demand. Until then, records stay in the shared buffers,
  * where they count towards the memory limit and can be discarded if their entity is erased. The

@@ -8,7 +8,7 @@ import java.util.Objects;
  * group coordinator records the host and client ID of a joining member, so that admin tools can
  * display them.
  *
- * @param id its {@code client.id}; empty for none
+ * @param id the client's {@code client.id}, or empty if it has sent none
  */
 public record KafkaClientIdentity(Caller caller, String id) {
   public KafkaClientIdentity {

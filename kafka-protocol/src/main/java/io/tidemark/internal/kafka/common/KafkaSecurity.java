@@ -27,9 +27,11 @@ import org.apache.kafka.common.utils.Time;
  * Kafka's broker configuration, so that Kafka's own network classes can encrypt and authenticate
  * the connections.
  *
- * @param keystore a PKCS#12 or PEM file with the node's key and certificate; empty: without TLS
- * @param truststore certificates of those who may connect; empty: clients need none
- * @param users passwords by name; empty: clients need none
+ * @param keystore the path of a PKCS#12 or PEM file with the node's key and certificate, or empty
+ *     to disable TLS
+ * @param truststore the path of the file against which client certificates are verified, or empty
+ *     if clients need no certificate
+ * @param users the SASL passwords by user name, or empty to disable logins with a password
  */
 public record KafkaSecurity(
     String keystore,

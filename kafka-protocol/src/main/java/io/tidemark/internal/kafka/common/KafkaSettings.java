@@ -20,14 +20,16 @@ import java.util.regex.Pattern;
  * Unless {@code allow-insecure} is on, validation rejects a listener that other hosts could use
  * without authentication, or that would bypass the security of the node's other ports.
  *
- * @param port to listen on, 0 to leave the port closed
+ * @param port the port to listen on, or 0 to disable the listener
  * @param host the address to listen on
- * @param advertisedHost by which clients reach this node
+ * @param advertisedHost the host name that clients are told to use for this node
  * @param newTopics the defaults for topics that clients create
- * @param maxConnections in all and per address
- * @param security who may connect
- * @param directory the node's storage directory, which tools show
- * @param node the node's other settings; Kafka's tools show some of them
+ * @param maxConnections the limits on open connections, in total and per client address
+ * @param security the TLS and SASL settings
+ * @param directory the node's storage directory, which is reported to Kafka's admin tools as the
+ *     log directory
+ * @param node the node's whole configuration, from which the broker settings shown by Kafka's admin
+ *     tools are derived
  */
 public record KafkaSettings(
     int port,

@@ -4,10 +4,12 @@ import io.tidemark.internal.metadata.MetadataImage;
 import java.util.Map;
 
 /**
- * The defaults for topics that Kafka's clients create.
+ * The partition count, replication factor and configuration that a topic gets if a Kafka client
+ * creates it without specifying them.
  *
- * @param automatic whether a topic is created when a client asks for it
- * @param configs this node's defaults for the settings of topics
+ * @param automatic whether a missing topic is created when a client requests its metadata, as with
+ *     Kafka's {@code auto.create.topics.enable}
+ * @param configs the topic settings from this node's {@code tidemark.topic-defaults}
  */
 public record NewTopicDefaults(
     boolean automatic, int partitions, int replicationFactor, Map<String, String> configs) {

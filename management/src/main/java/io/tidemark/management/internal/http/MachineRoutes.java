@@ -20,8 +20,9 @@ import java.util.stream.IntStream;
 /**
  * The HTTP endpoints with which an operator inspects and repairs replicated state machines from the
  * dashboard or the command line. They show a state machine's state and history, page through the
- * named lists of IDs that a type maintains, send a command given as JSON, remove an unused type,
- * and force the release of a distributed lock.
+ * lists of state machine IDs that the application has defined for a type (such as all unpaid
+ * orders), send a command given as JSON, remove an unused type, and force the release of a
+ * distributed lock.
  */
 final class MachineRoutes {
   private static final int PAGE_IDS = 50;

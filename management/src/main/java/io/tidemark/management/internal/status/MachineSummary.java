@@ -11,13 +11,13 @@ import java.util.function.ToLongFunction;
 
 /**
  * The cluster-wide totals for one state machine type, as shown by the dashboard and {@code tidemark
- * status}. State machines and their work are counted only on partition leaders, so that replication
- * does not multiply the numbers.
+ * status}. State machines and their timers, messages and external calls are counted only on
+ * partition leaders, so that replication does not multiply the numbers.
  *
  * @param pending the messages and external calls that have not completed yet
  * @param parked the timers, external calls and messages that have failed and are kept for a later
  *     retry
- * @param led the partitions whose leader is serving commands
+ * @param led the number of partitions whose leader is serving commands
  * @param loaded the replicas that have loaded their state, and could take over as leader
  *     immediately
  */

@@ -17,8 +17,9 @@ import java.util.Set;
  * @param silent the IDs of the nodes that do not answer this node's requests for reports
  * @param loaded the state machine and journal partitions whose state the node has loaded, so that
  *     it could lead them immediately
- * @param hasOutdatedVoters whether its {@code tidemark.controller.voters} names no other active
- *     node
+ * @param hasOutdatedVoters whether the node's setting {@code tidemark.controller.voters} lists none
+ *     of the other active nodes, so that the node might not find its cluster again after losing its
+ *     disk
  */
 public record NodeReport(
     long uptimeMs,

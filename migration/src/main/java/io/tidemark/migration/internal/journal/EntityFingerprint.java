@@ -12,8 +12,10 @@ import java.util.Optional;
  * @param highest the highest sequence number
  * @param events the number of undeleted events, or {@link #UNKNOWN}
  * @param hash a hash of other signs of change, such as the database's row versions
- * @param marks a hash that identifies the latest snapshot and the durable state, or {@link
- *     #UNKNOWN} if a deletion can never restore an earlier fingerprint in this journal
+ * @param marks a hash of the sequence numbers and timestamps of the latest snapshot and the durable
+ *     state. It lets the migration notice that it has read a newer snapshot or state, whose later
+ *     deletion would leave the fingerprint unchanged. It is {@link #UNKNOWN} for journals in which
+ *     every deletion yields a new fingerprint
  */
 public record EntityFingerprint(long highest, long events, long hash, long marks) {
   public static final long UNKNOWN = -1;

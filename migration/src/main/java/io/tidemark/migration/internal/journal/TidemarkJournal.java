@@ -46,7 +46,8 @@ import java.util.stream.IntStream;
  * source's name. A repeated migration can thus distinguish its own copies from the application's
  * writes, which it must never overwrite.
  *
- * <p>Only one thread may call {@link #versions} and {@link #inOrder}.
+ * <p>Only one thread may call the methods that scan the topic, {@link #versions} and {@link
+ * #inOrder}.
  */
 public final class TidemarkJournal implements StoredJournal {
   /** The offsets of projections are durable states, and mean nothing in another journal. */

@@ -16,7 +16,8 @@ import java.util.regex.Pattern;
  * @param columns the SQL column names, by their keys in the JDBC plugin's configuration
  * @param exists false if the table is missing, as in an application without snapshots; it then
  *     reads as empty
- * @param showsEdits whether updates of rows can be detected through {@link #stamp}
+ * @param showsEdits whether the migration can detect that a row was updated in place, which
+ *     requires PostgreSQL's row version column {@code xmin}
  */
 public record PluginTable(
     SqlDatabase database,

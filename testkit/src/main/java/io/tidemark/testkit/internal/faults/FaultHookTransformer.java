@@ -20,10 +20,11 @@ import org.objectweb.asm.Handle;
 import org.objectweb.asm.MethodVisitor;
 
 /**
- * Rewrites bytecode in the JVM of a node under test, so that each {@link InterceptedMethod} calls
- * {@link FaultHooks}, where faults are injected. The system clock is native and cannot be
- * rewritten. To simulate clock jumps, this class instead redirects the calls of {@code
- * System.currentTimeMillis} and {@code Instant.now} in application and library classes.
+ * Rewrites bytecode in the JVM of a node under test, so that selected methods, such as {@code
+ * FileChannel.force} (see {@link InterceptedMethod}), call {@link FaultHooks}, which injects faults
+ * such as a hanging disk. The system clock is native and cannot be rewritten. To simulate clock
+ * jumps, this class instead redirects the calls of {@code System.currentTimeMillis} and {@code
+ * Instant.now} in application and library classes.
  */
 final class FaultHookTransformer implements ClassFileTransformer {
   private static final int VERSION_POSITION = 6;

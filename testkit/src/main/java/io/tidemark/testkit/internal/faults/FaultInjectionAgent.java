@@ -25,10 +25,10 @@ import java.util.jar.Manifest;
 /**
  * The Java agent that lets a test inject faults into a node running in another JVM.
  *
- * <p>At startup, it installs {@link FaultHookTransformer}. It then polls the file in which the
- * test's {@link NodeFaults} lists the active faults, and passes them to {@link FaultHooks}. On
- * request, it also reports whether the node is ready, and halts the JVM when the test's process
- * exits.
+ * <p>At startup, it installs {@link FaultHookTransformer}, which inserts hooks into disk, network
+ * and clock calls. It then polls the file in which the test's {@link NodeFaults} lists the active
+ * faults, and passes the faults to those hooks ({@link FaultHooks}). On request, it also reports
+ * whether the node is ready, and halts the JVM when the test's process exits.
  */
 public final class FaultInjectionAgent {
   /** The key for the PID of the parent process, whose exit halts this JVM. */

@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes how {@code TidemarkProcesses} launches the application under test in each node's JVM:
- * its main class, arguments, JVM options and class path.
+ * Describes how the multi-JVM test kit, {@code TidemarkProcesses}, launches the application under
+ * test in each node's JVM: its main class, arguments, JVM options and class path.
  *
  * @param ports the names of the settings for which each node is given a free port
  * @param seedSystem the actor system's name if the application joins through seed nodes, or null

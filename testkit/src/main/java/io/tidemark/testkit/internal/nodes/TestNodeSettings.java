@@ -11,8 +11,8 @@ import java.util.function.IntFunction;
  * node override the common settings, and within each of these two groups, later calls override
  * earlier ones.
  *
- * @param common for all nodes and the client
- * @param ofNode for one node, by its ID
+ * @param common the settings for all nodes and for the test's client
+ * @param ofNode the settings for individual nodes, by node ID
  */
 public record TestNodeSettings(Config common, IntFunction<Config> ofNode) {
   public static final TestNodeSettings NONE =

@@ -4,9 +4,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Executes a {@code MachineSimulation} test by running one {@link MachineSimulationRun} for each of
- * many random seeds. If a run fails, the error includes the last simulated steps, and the seed with
- * which to reproduce them.
+ * Executes the test kit's randomized test of a state machine type ({@code MachineSimulation}) for
+ * many random seeds. Each seed gives one run, which sends random commands to a simulated cluster
+ * that suffers crashes and network faults. If a run fails, the error includes the last simulated
+ * steps, and the seed with which to reproduce them.
  *
  * @param <S> type of the state
  */

@@ -34,9 +34,10 @@ import org.jspecify.annotations.Nullable;
  * The simulation behind {@code MachineTestKit}, which runs several state machine types together
  * with their messages, timers and stubbed external calls (E16).
  *
- * <p>Each partition is a separate {@link ModelCluster}, so partitions fail independently when
- * faults are enabled. Whenever all state machines are idle, the virtual clock can jump to the next
- * timer or retry, so a workflow that takes days can be tested without waiting.
+ * <p>Each partition is replicated by its own three simulated nodes (a {@link ModelCluster}), so
+ * partitions fail independently when faults are enabled. Whenever all state machines are idle, the
+ * virtual clock can jump to the next timer or retry, so a workflow that takes days can be tested
+ * without waiting.
  */
 public final class ModelApplication {
   private static final Duration YEAR = Duration.ofDays(365);

@@ -31,7 +31,7 @@ import java.util.function.ObjLongConsumer;
  *
  * <p>The test kit uses it to expose an application's handlers to failover and recovery. At random,
  * it crashes or isolates nodes, changes the leader, compacts the logs, and drops, delays or
- * duplicates messages. All choices come from the seed of {@link VirtualTime}, so a run can be
+ * duplicates messages. All choices come from one seeded random number generator, so a run can be
  * reproduced.
  */
 public final class ModelCluster {

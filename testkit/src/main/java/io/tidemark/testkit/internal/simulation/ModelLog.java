@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * An in-memory substitute for one replica's log in the test kit's simulation. It holds only
- * committed batches, and survives simulated crashes of its {@link ModelNode}. It can be compacted,
+ * committed batches, and survives simulated crashes of the node that owns it. It can be compacted,
  * so that tests also cover recovery from a log whose older records are gone.
  */
 final class ModelLog {

@@ -17,8 +17,9 @@ import java.util.function.Consumer;
 
 /**
  * Gives {@code MachineTestKit} access to all simulated state machines of one type. It creates the
- * type's partitions within a {@link ModelApplication}, routes commands and queries to them by ID,
- * and computes the current states for assertions by replaying the committed events.
+ * type's partitions within the simulation that all types share ({@link ModelApplication}), routes
+ * commands and queries to the partitions by state machine ID, and computes the current states for
+ * assertions by replaying the committed events.
  *
  * @param <S> type of the state
  */

@@ -27,8 +27,8 @@ import java.util.function.Supplier;
 
 /**
  * One node in the test kit's simulation of a state machine partition. It runs the production
- * runtime, in which {@link Standby} follows the log and {@link MachineHost} executes the state
- * machines.
+ * runtime, in which {@link Standby} reads the log's committed records and {@link MachineHost}
+ * executes the state machines.
  *
  * <p>This class takes the place of the enclosing actor, and performs the runtime's I/O against an
  * in-memory {@link ModelLog} and a simulated network. A simulated crash discards the runtime but

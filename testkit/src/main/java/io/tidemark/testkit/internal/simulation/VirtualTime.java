@@ -12,7 +12,8 @@ import java.util.function.Supplier;
 /**
  * The single-threaded scheduler, clock and random number generator of one simulation in the test
  * kit. It runs scheduled actions in time order, and advances the clock instead of sleeping. It also
- * keeps descriptions of the last 300 steps for the failure message.
+ * keeps descriptions of the last 300 things that happened in the simulation for the failure
+ * message.
  *
  * <p>Invariant: the same seed produces the same run.
  */

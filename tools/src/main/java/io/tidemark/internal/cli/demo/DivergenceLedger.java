@@ -6,9 +6,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Remembers which records were acknowledged and which were consumed while logs diverged, and
- * compares them with the final log. Every record has a different value, because a truncated record
- * and its replacement have the same offset.
+ * Lets {@code tidemark demo --diverge} check that log truncation has removed no acknowledged or
+ * consumed record. It remembers those records during the demo, and compares them with the final
+ * log. Every record has a different value, because a truncated record and its replacement have the
+ * same offset.
  */
 final class DivergenceLedger {
   private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();

@@ -36,16 +36,17 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /**
- * Makes the logs of three real nodes diverge, and waits until truncation has repaired them. {@link
- * Step} lists what happens.
+ * Drives {@code tidemark demo --diverge}: it makes the logs of three real nodes diverge, and waits
+ * until truncation has repaired them. The demo is divided into steps, such as killing the leader or
+ * restarting it, which {@link Step} lists.
  *
  * <p>In production, a leader must crash within milliseconds of a write to leave such logs behind.
  * Here the test kit's fault injection holds back the leader's traffic to one follower after the
  * other, so that the offsets are the same in every run.
  *
  * <p>Invariant: each step ends when the nodes report its outcome, and that outcome lasts until the
- * next step begins (or the raised session timeout of five minutes expires). So neither a busy host
- * nor a slow observer changes the result.
+ * next step begins (or the controller's heartbeat timeout, which the demo raises to five minutes,
+ * expires). So neither a busy host nor a slow observer changes the result.
  */
 public final class DivergenceTimeline {
   public static final String TOPIC = "demo";

@@ -25,10 +25,10 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Starts a local cluster of {@link NodeProcesses}, and connects a client to it from this JVM. The
- * demo, the benchmarks and the system tests use it to wait until the nodes have joined or a topic's
- * replicas are in sync. Such a wait shows its progress, and fails early if a node exits
- * unexpectedly.
+ * Starts a local cluster with one child JVM per node ({@link NodeProcesses}), and connects a client
+ * to it from this JVM. The demo, the benchmarks and the system tests use it to wait until the nodes
+ * have joined or a topic's replicas are in sync. Such a wait shows its progress, and fails early if
+ * a node exits unexpectedly.
  */
 public final class ProcessCluster {
   /** The name of actor systems: all nodes of a cluster have it in common, and their clients too. */

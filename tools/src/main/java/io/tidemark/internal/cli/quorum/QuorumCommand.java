@@ -15,7 +15,8 @@ import picocli.CommandLine.ParameterException;
  * Implements {@code tidemark quorum}, whose subcommands edit the controller quorum's log in the
  * storage directory of a stopped node. This class contains {@code repair}, which replaces a
  * corrupt, impossibly high election epoch that keeps the node out of the quorum. The other
- * subcommands are {@link QuorumRecoverCommand} and {@link QuorumForkCommand}.
+ * subcommands rebuild a quorum that has lost most of its voters ({@link QuorumRecoverCommand}), and
+ * turn copied disks into an independent cluster ({@link QuorumForkCommand}).
  */
 @Command(
     name = "quorum",

@@ -40,9 +40,9 @@ import picocli.CommandLine;
  * they cannot write to the original's backups.
  *
  * <p>The copies may have been taken at different times, so they cannot safely continue as a
- * controller quorum. The copy with the newest metadata therefore becomes the only voter, through a
- * {@link ForcedQuorumRecovery}. Records that exist only in tiered storage are copied to the new
- * cluster's folder in the object store.
+ * controller quorum. The copy with the newest metadata therefore becomes the only voter, through an
+ * offline change to its metadata log ({@link ForcedQuorumRecovery}). Records that exist only in
+ * tiered storage are copied to the new cluster's folder in the object store.
  */
 @CommandLine.Command(
     name = "fork",

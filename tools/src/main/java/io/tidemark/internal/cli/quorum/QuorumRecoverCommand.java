@@ -19,9 +19,9 @@ import picocli.CommandLine;
  * Implements {@code tidemark quorum recover}, the last resort when a majority of the controller
  * quorum's voters is permanently lost and no controller can be elected.
  *
- * <p>It makes one stopped node the only voter, by applying a {@link ForcedQuorumRecovery} to its
- * storage directory. Metadata changes that this node had not received are lost, so without {@code
- * --force} the command only prints what is at risk.
+ * <p>It makes one stopped node the only voter, by editing the metadata log in its storage directory
+ * ({@link ForcedQuorumRecovery}). Metadata changes that this node had not received are lost, so
+ * without {@code --force} the command only prints what is at risk.
  */
 @CommandLine.Command(
     name = "recover",

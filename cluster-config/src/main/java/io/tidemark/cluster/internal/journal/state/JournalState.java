@@ -42,9 +42,9 @@ import java.util.function.Consumer;
  * The in-memory state of one replica of a replicated journal's partition. It indexes the highest
  * sequence number and the last offset of each entity's events, snapshots and durable state.
  *
- * <p>On the leader, it runs each {@link JournalCommand}, and rejects an append that does not
- * continue from the expected sequence number. Two instances of an entity therefore cannot
- * interleave their events. Every replica answers queries.
+ * <p>On the leader, it runs the requests of entities, such as appends and deletions, and rejects an
+ * append that does not continue from the expected sequence number. Two instances of an entity
+ * therefore cannot interleave their events. Every replica answers queries.
  *
  * <p>Invariant: the index contains only committed records, so a failover never has to roll it back.
  * The leader tracks its uncommitted writes separately, and consults them before the index.

@@ -4,9 +4,9 @@ package io.tidemark.cluster.internal.journal.state;
  * Estimates how many bytes of a journal partition are superseded revisions of durable states, so
  * that log compaction can start when it is worthwhile.
  *
- * <p>A reader such as an outbox can forbid compaction beyond its own offset. Bytes are reported
- * only once that limit has passed them, because they trigger just one compaction pass, which would
- * otherwise be unable to remove them.
+ * <p>An outbox forbids compaction beyond the offset up to which it has published. Superseded bytes
+ * are reported only once they lie below that offset. If they were reported earlier, they would
+ * trigger a compaction that cannot remove them, and would not trigger another one later.
  */
 final class ObsoleteRevisionEstimator {
   /** The bytes that the records below an offset have replaced. */

@@ -15,13 +15,13 @@ import java.util.UUID;
  * Remembers the log offsets at which entities were recently purged, that is, completely erased.
  *
  * <p>An entity that is still running when it is purged could write its erased state back. Checking
- * sequence numbers is not enough to prevent this, because they restart after a purge. {@link
- * JournalState} therefore looks up the purge's offset here, and rejects writes from an entity that
- * recovered before it. Entries are keyed by hash, so that erased persistence IDs do not end up in
- * the journal's checkpoints.
+ * sequence numbers is not enough to prevent this, because they restart after a purge. The leader of
+ * the entity's journal partition therefore looks up the purge's offset here, and rejects writes
+ * from an entity that recovered before the purge. Entries are keyed by hash, so that erased
+ * persistence IDs do not end up in the saved copies of the journal's in-memory index.
  *
  * <p>Invariant: a committed purge is remembered at least until compaction removes its tombstone,
- * because queries need it to skip the erased records.
+ * because queries need the entry to skip the erased records.
  */
 final class RecentPurges {
   private static final int KEPT_STREAMS = 10_000;

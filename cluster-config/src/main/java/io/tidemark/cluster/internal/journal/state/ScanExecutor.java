@@ -34,9 +34,10 @@ import java.util.function.Consumer;
  * Answers each {@link ScanRequest}, such as one page of {@code eventsByTag}, on a replica of the
  * replicated journal.
  *
- * <p>It uses an {@link OffsetRangeIndex} to skip the parts of the log that cannot match. It omits
- * the records of erased entities and superseded durable states, which remain in the log until
- * compaction. To bound its cost, each request reads from the log at most once.
+ * <p>It uses an index from tags and entity types to offset ranges ({@link OffsetRangeIndex}) to
+ * skip the parts of the log that cannot match. It omits the records of erased entities and
+ * superseded durable states, which remain in the log until compaction. To bound its cost, each
+ * request reads from the log at most once.
  */
 final class ScanExecutor {
   private static final int MAX_FETCH_BYTES = 256 << 10;

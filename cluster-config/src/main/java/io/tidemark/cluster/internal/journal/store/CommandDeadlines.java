@@ -14,18 +14,21 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Attaches a deadline to each command that a node sends to one partition of the replicated journal.
- * This class is thread-safe.
+ * Attaches a deadline to each command, such as an append of events, that a node sends to one
+ * partition of the replicated journal. This class is thread-safe.
  *
  * <p>A write that has timed out may still be in the network, and must not be stored after its
- * entity has recovered on another node. The leader therefore rejects it after the deadline, which
- * falls shortly before the caller's timeout (J3). Deadlines use the clock of the leader's record
- * timestamps, which this class learns from the reply to each recovery, so the local wall clock does
- * not matter.
+ * entity has recovered on another node. The leader therefore rejects the write after the deadline,
+ * which falls shortly before the caller's timeout (J3). Deadlines use the clock of the leader's
+ * record timestamps, which this class learns from the reply to each recovery, so the local wall
+ * clock does not matter.
  *
- * <p>A command can also fail before its deadline, or have none yet. This class therefore lets a
- * recovery use a plain read only if each failed command was followed by a successful one, after
- * which the session never runs the failed one (M5).
+ * <p>A command that was reported as failed can still run if its deadline has not passed, or if it
+ * was sent without one because the leader's clock was not yet known. A recovering entity that
+ * merely read its highest sequence number could miss that write. After a failure, this class
+ * therefore makes recoveries send a command instead of a read, until a later command has succeeded.
+ * That is enough because a node numbers its commands, and the leader never runs an earlier one
+ * after a later one (M5).
  */
 public final class CommandDeadlines {
   private static final long UNKNOWN = Long.MIN_VALUE;

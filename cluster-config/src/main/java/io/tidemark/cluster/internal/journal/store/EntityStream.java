@@ -28,10 +28,13 @@ import java.util.function.Supplier;
 
 /**
  * Appends to and reads one stream of the replicated journal, that is, one entity's events,
- * snapshots or durable state. The three stores share this class, which retries operations that race
- * with compaction or another writer, and adds the persistence ID to errors.
+ * snapshots or durable state. The event, snapshot and durable state stores share this class, which
+ * retries operations that race with compaction or another writer, and adds the persistence ID to
+ * errors.
  *
- * @param since appends fail if the entity was purged at or after this offset; see {@link Append}
+ * @param since the partition's log offset when the entity recovered. Appends fail if the entity was
+ *     purged (completely erased) at or after this offset, so that a running entity cannot write
+ *     erased data back; see {@link Append}
  */
 public record EntityStream(JournalPartitions streams, StreamId id, long since) {
   /** It fits into the smallest frames of Akka's transport. */

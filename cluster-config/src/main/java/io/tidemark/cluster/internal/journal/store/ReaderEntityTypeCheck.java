@@ -21,11 +21,12 @@ import java.util.concurrent.CompletionStage;
  * Prevents an outbox or a projection from being switched to another entity type under the same
  * name.
  *
- * <p>The reader's stored offset also advances past the events of other types, so after such a
- * switch it would silently miss the new type's earlier events. This class stores the type in the
- * journal partition on first use, and fails if a later start names a different one.
+ * <p>The stored offset of such a reader of the replicated journal also advances past the events of
+ * other types, so after such a switch it would silently miss the new type's earlier events. This
+ * class stores the type in the journal partition on first use, and fails if a later start names a
+ * different one.
  *
- * @param reader such as outbox/orders
+ * @param reader the kind and name of the outbox or projection, such as {@code outbox/orders}
  */
 public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, int partition) {
   /** Notes the first type, and fails for any other. */

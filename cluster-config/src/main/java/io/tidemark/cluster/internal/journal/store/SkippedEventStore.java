@@ -20,12 +20,12 @@ import java.util.concurrent.CompletionStage;
 /**
  * Lets an operator skip an event that an outbox or a projection keeps failing to process.
  *
- * <p>The reader's last failure and the operator's decisions are stored in the event's journal
- * partition, so they survive a failover. Only the last failing event can be skipped. The records
- * identify it by hash and offset, so that no persistence ID remains here after its entity is
- * erased.
+ * <p>The event on which the outbox or projection last failed and the operator's decisions are
+ * stored in the event's journal partition, so they survive a failover. Only the last failing event
+ * can be skipped. The records identify the event by hash and offset, so that no persistence ID
+ * remains here after its entity is erased.
  *
- * @param reader such as outbox/orders
+ * @param reader the kind and name of the outbox or projection, such as {@code outbox/orders}
  */
 public record SkippedEventStore(JournalPartitions streams, String reader) {
   /** Replaces the reader's last failure in this partition. */
