@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Handles the records of one stream that cannot be deserialized: logs them, and writes them to the
- * dead-letter topic. Not thread-safe.
+ * Handles the records that one consumer stream cannot deserialize, so that the stream can continue.
+ * It logs them at a limited rate and, if the consumer has a dead-letter topic, copies them to that
+ * topic. This class is not thread-safe.
  */
 final class BadRecordHandler {
   private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * The reference that each committable offset carries to the consumer that read it. It lets a later
  * stream stage, or a transaction, commit the offset through that consumer's group membership.
  *
- * @param ended completes when the consumer ends
+ * @param consumer accepts commit requests on behalf of the consumer
+ * @param ended completes when the consumer has stopped
+ * @param membership identifies the consumer to its group's coordinator when a transaction commits
+ *     offsets
  */
 record ConsumerHandle(
     Receiver consumer,

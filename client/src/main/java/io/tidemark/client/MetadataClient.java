@@ -24,7 +24,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests about topics and the cluster to any broker. They fail with {@link TopicException}.
+ * Sends a client's metadata and admin requests that need no particular broker, such as describing a
+ * topic. A failed request is reported as a {@link TopicException}.
  */
 final class MetadataClient {
   private static final Duration ANSWER = Duration.ofSeconds(5);

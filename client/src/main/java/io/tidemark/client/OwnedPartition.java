@@ -7,8 +7,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A partition that is assigned to this member of a group, and that the application reads by its own
- * means. It is emitted by {@link Transactional#partitions}.
+ * A partition that a consumer group has assigned to this consumer, as emitted by {@link
+ * Transactional#partitions}. The consumer fetches no records for it. The application reads the
+ * partition itself, and uses this object to learn where to start, to notice when the partition is
+ * revoked, and to obtain offsets to commit in a transaction.
  */
 @ApiMayChange
 public final class OwnedPartition {

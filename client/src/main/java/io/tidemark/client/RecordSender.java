@@ -25,8 +25,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serializes a producer's records, reserves their memory, and passes them to their topics' actors.
- * Thread-safe.
+ * Performs the first part of a producer's {@code send}: it serializes the record, reserves space in
+ * the producer's buffer, and queues the record for the actor that writes to the record's topic.
+ * This class is thread-safe.
  */
 final class RecordSender<K, V> {
   private static final Executor LATER =

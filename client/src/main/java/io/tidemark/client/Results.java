@@ -15,8 +15,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements the interfaces that the client returns. The records are hidden from applications, so
- * that they can gain components without breaking a caller.
+ * Contains the Java records that implement the client's public result interfaces, such as {@link
+ * TopicDescription}. Applications see only the interfaces, so a later release can add fields
+ * without breaking them.
  */
 final class Results {
   private Results() {}

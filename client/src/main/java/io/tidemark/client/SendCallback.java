@@ -2,7 +2,10 @@ package io.tidemark.client;
 
 import org.jspecify.annotations.Nullable;
 
-/** Receives the result of a send. One callback can serve many records. */
+/**
+ * Is notified when a record that a {@link Producer} has sent is written or has failed. The same
+ * callback instance can be passed with many records.
+ */
 @FunctionalInterface
 public interface SendCallback {
 

@@ -5,9 +5,9 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Creates the {@link Effect} of a command or a result, and provides context such as the state
- * machine's ID and the current time. Each invocation of a handler receives a new instance, which it
- * must not keep.
+ * Creates the {@link Effect} that a state machine's handler returns, which says what to persist and
+ * what to reply. It also provides context such as the state machine's ID and the current time. Each
+ * invocation of a handler receives a new instance, which it must not keep.
  *
  * @param <E> the type of the events
  * @param <S> the type of the state

@@ -15,8 +15,9 @@ import java.util.stream.Stream;
 
 /**
  * The immutable collection of everything that an application has registered on a {@code
- * MachineType}: the handler for each class of command, query, event and result, the conditions of
- * its lists, and its schema changes.
+ * MachineType}: the handler for each class of command, query and event, the handlers for the
+ * results of messages and external calls, the conditions of its secondary indexes, and its schema
+ * changes.
  */
 record HandlerRegistry<E, S>(
     Map<Class<?>, CommandHandler<E, S, Object, ?>> commands,

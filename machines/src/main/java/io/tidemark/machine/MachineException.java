@@ -4,7 +4,8 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
 /**
- * A call to a machine has failed. Check {@link #isOutcomeUnknown} before you repeat a command.
+ * A request to a state machine, such as a command or a query, has failed. Check {@link
+ * #isOutcomeUnknown} before you repeat a command.
  *
  * <p>Expect these error codes:
  *

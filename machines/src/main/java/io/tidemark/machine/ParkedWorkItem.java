@@ -3,8 +3,10 @@ package io.tidemark.machine;
 import akka.annotation.DoNotInherit;
 
 /**
- * A timer, message, external call or result that has failed and is being retried, as reported by
- * {@link ParkedWork#list}. Do not implement this interface, because later releases may add methods.
+ * Describes a state machine's timer, received message, external call or result handler that has
+ * failed. Such work is <em>parked</em>: it is kept so that it can be retried or discarded. {@link
+ * ParkedWork#list} returns these items. Do not implement this interface, because later releases may
+ * add methods.
  */
 @DoNotInherit
 public interface ParkedWorkItem {

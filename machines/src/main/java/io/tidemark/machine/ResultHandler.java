@@ -7,7 +7,8 @@ import akka.annotation.ApiMayChange;
  * sent. For {@link MachineType#onFailure}, the result is a {@link RequestFailure}.
  *
  * <p>Like a {@link CommandHandler}, it must have no side effects. If it throws, the result is
- * {@linkplain ParkedWork parked} and the handler is retried, but the request does not run again.
+ * {@linkplain ParkedWork parked} (kept in the log and shown to operators) and the handler is
+ * retried, but the request does not run again.
  *
  * @param <E> the type of the events
  * @param <S> the type of the state

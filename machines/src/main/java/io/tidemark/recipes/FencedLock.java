@@ -10,9 +10,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * One claim to a lock from {@link Locks}. A claim waits in the lock's queue, holds the lock, and
- * ends. It never holds the lock a second time. The claim is renewed automatically until you release
- * it or its actor system shuts down.
+ * One caller's request for a cluster-wide lock from {@link Locks}, called a claim. A claim waits in
+ * the lock's queue, holds the lock, and ends. It never holds the lock a second time. The claim is
+ * renewed automatically until you release it or its actor system shuts down.
  *
  * <p>A process can pause just after {@link #isHeld} has returned true, for example for garbage
  * collection, and lose the lock in the meantime. To be safe, send the {@linkplain #token fencing

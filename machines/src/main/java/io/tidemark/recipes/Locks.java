@@ -41,7 +41,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * }</pre>
  *
  * <p>Locks are granted in order of arrival and are not reentrant. Each lock accepts up to 1,000
- * claims at a time. The locks are stored in the topic {@code __machines.locks}.
+ * claims (callers that hold it or wait for it) at a time. The locks are stored in the topic {@code
+ * __machines.locks}.
  *
  * <p>A lock is overloaded when claims keep arriving while five waiters in a row give up just as
  * their turn comes. It then keeps its queue short by failing further claims with a {@link

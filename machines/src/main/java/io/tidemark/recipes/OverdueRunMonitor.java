@@ -13,13 +13,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Reports a run of a scheduled job that takes too long, and notices when an operator discards it.
+ * Reports a run of a {@link ScheduledJob} that takes too long, and notices when an operator decides
+ * to abandon that run.
  *
- * <p>A run that hangs keeps renewing its lock and never fails, so it would silently prevent all
- * later runs. Once it has lasted for a whole period of its schedule, this monitor starts a timer
- * that always fails, and the run thus appears as parked work. The job cancels that timer only when
- * it changes its plan. If the timer disappears while the plan is unchanged, an operator must
- * therefore have discarded it.
+ * <p>A run that hangs keeps renewing the job's lock and never fails, so it would silently prevent
+ * all later runs. Once the run has lasted for a whole period of its schedule, and at least 10
+ * seconds, this monitor starts a timer in the job's state machine whose handler always throws. The
+ * run thus appears in the list of failed work, where an operator can discard it.
+ *
+ * <p>The job cancels that timer only when it updates its stored plan of what to run next. If the
+ * timer disappears while that plan is unchanged, an operator must have discarded the timer.
  */
 final class OverdueRunMonitor {
   /** A job with a very short period is not reported for every run that is a little slow. */

@@ -42,8 +42,9 @@ import org.slf4j.Logger;
  * an outage or a long run, a single run replaces all those that were missed.
  *
  * <p>A failed run is retried with a backoff that grows from a second to a minute. Meanwhile, it
- * appears as {@linkplain ParkedWork parked work} of the type {@code tidemark.jobs}, with the job's
- * name as the ID and the key {@code run}. Discard that item to skip the run.
+ * appears as {@linkplain ParkedWork parked work} (failed work that operators can list, retry and
+ * discard) of the state machine type {@code tidemark.jobs}, with the job's name as the ID and the
+ * key {@code run}. Discard that item to skip the run.
  *
  * <p>A run is overdue when it has lasted for a whole period of its schedule, and for at least 10
  * seconds. It then appears as parked work with the key {@code overdue}. Discarding that item takes

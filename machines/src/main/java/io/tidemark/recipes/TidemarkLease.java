@@ -15,8 +15,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Akka's lease on a lock of {@link Locks}, for cluster singletons and shards. Name it in their
- * settings: {@code use-lease = "tidemark.lease"}. Each node must call {@link Locks#get}.
+ * Implements Akka's {@link Lease} with one of Tidemark's cluster-wide {@link Locks}, so that a
+ * cluster singleton or a shard runs only on the node that holds the lock. To use it, set {@code
+ * use-lease = "tidemark.lease"} in the singleton or sharding settings. Each node must also call
+ * {@link Locks#get}, which starts the state machines that store the locks.
  */
 final class TidemarkLease extends Lease {
   private final LeaseSettings settings;

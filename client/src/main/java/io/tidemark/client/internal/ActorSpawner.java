@@ -17,10 +17,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Spawns a client's actors. Thread-safe.
+ * Lets code outside of an actor start a client's internal actors, such as those of producers and
+ * consumers, as children of one parent actor. This class is thread-safe.
  *
- * <p>It uses no ask timeout, because a long pause of the JVM would then fail a healthy consumer.
- * Spawning fails only when the actor system terminates, or after {@link #stop}.
+ * <p>The request to the parent has no timeout, because a long garbage collection pause would then
+ * fail a healthy consumer. Spawning fails only when the actor system terminates, or after {@link
+ * #stop}.
  */
 public final class ActorSpawner {
   private sealed interface Command {}

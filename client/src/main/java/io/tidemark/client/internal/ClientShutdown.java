@@ -9,8 +9,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * A client's part of the coordinated shutdown. Consumers leave their groups first, because their
- * last records may need producers. Then producers write what was sent. Thread-safe.
+ * Closes a client's consumers and producers when the client stops or Akka's coordinated shutdown
+ * runs. Consumers stop and leave their groups first, because the application may still need a
+ * producer to process the last consumed records. The producers then flush their buffered records
+ * and close. This class is thread-safe.
  */
 public final class ClientShutdown {
   /** How long consumers wait for their last commits. The whole phase has 5 s by default. */

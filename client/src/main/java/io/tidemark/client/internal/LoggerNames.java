@@ -1,6 +1,10 @@
 package io.tidemark.client.internal;
 
-/** The parts of a producer or a consumer log under the name of the class that applications know. */
+/**
+ * The logger names that the internal classes of producers and consumers share. They are the names
+ * of the public {@code Producer} and {@code Consumer} classes, so an application can set log levels
+ * without knowing the internal classes.
+ */
 public final class LoggerNames {
   public static final String PRODUCER = "io.tidemark.client.Producer";
   public static final String CONSUMER = "io.tidemark.client.Consumer";

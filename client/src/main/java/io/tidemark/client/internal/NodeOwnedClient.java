@@ -6,8 +6,9 @@ import akka.actor.typed.ExtensionId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers which client belongs to the actor system's node. The application shares that client
- * with services such as outboxes, so it must not be able to stop the client while the node runs.
+ * Remembers which {@code TidemarkClient} the Tidemark node in this actor system has created for
+ * itself. The application shares that client with services such as outboxes, so the application
+ * must not be able to stop the client while the node runs.
  */
 public final class NodeOwnedClient implements Extension {
   private static final ExtensionId<NodeOwnedClient> ID =

@@ -16,7 +16,11 @@ import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import com.fasterxml.jackson.module.paramnames.ParameterNamesModule;
 
-/** Creates JSON mappers with Tidemark's defaults. */
+/**
+ * Creates the Jackson mappers for the JSON keys and values of producers and consumers. The mappers
+ * include private fields, write times as text, and ignore unknown properties, so that a consumer
+ * can read records from a newer producer.
+ */
 public final class JsonMappers {
   private JsonMappers() {}
 

@@ -8,10 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Gives a state machine type what it needs from its node for serialization: the application's class
- * loader, Akka's serializer bindings, and the other started types, whose codecs serialize the
- * messages sent to them. This class is thread-safe.
+ * loader, Akka's serializer bindings, and the other state machine types on the node, whose codecs
+ * serialize the messages sent to them. This class is thread-safe.
  *
- * @param started the types of this node, by name
+ * @param started the state machine types that have been initialized on this node, by name
  */
 public record CodecContext(
     AkkaSerializerBindings bindings, Map<String, MachineTypeLogic<?>> started) {

@@ -6,9 +6,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Supplies {@link ExternalCallAttempts} with a real clock, lock and thread pool, which a simulation
- * replaces. The functions of external calls (side effects such as HTTP requests) may block, so they
- * run on this pool instead of a partition's thread.
+ * Provides the threads, clock and lock with which a node runs its state machines' external calls
+ * (side effects such as HTTP requests). The application's functions may block, so they run on a
+ * thread pool instead of a partition's thread. {@link ExternalCallAttempts} decides when they run,
+ * and is separate so that the simulator can use it without real threads.
  */
 public final class ExternalCallExecutor implements ExternalCallAttempts.Port {
   private final ElasticThreadPool pool;

@@ -12,12 +12,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Lets a type's running external calls finish before a node shuts down gracefully, so that the next
- * leader does not repeat them (E17).
+ * Lets a state machine type's running external calls finish before a node shuts down gracefully, so
+ * that the next leader does not repeat them (E17).
  *
  * <p>It runs in the {@code service-requests-done} phase of Akka's coordinated shutdown, when the
- * node still leads its partitions, and the clients and actors that the functions use still work.
- * That phase's timeout bounds the wait.
+ * node still leads its partitions, and the clients and actors that the application uses to perform
+ * the calls still work. That phase's timeout bounds the wait.
  */
 public record ExternalCallShutdown(
     ActorSystem<?> system, String type, ExternalCallAttempts attempts) {

@@ -11,8 +11,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Owns the connections and sessions of an application that uses state machines from outside the
- * cluster, so that they can be closed together. There is one session per topic. This class is
- * thread-safe.
+ * cluster, so that they can be closed together. There is one {@link SessionClient}, which sends
+ * commands and queries, for each state machine type's topic. This class is thread-safe.
  */
 public final class ExternalSessions {
   private final ActorSystem<?> system;

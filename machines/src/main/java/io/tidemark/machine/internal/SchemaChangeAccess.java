@@ -4,7 +4,10 @@ import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
 import java.util.List;
 import java.util.function.Function;
 
-/** Gives Tidemark's other packages the steps of a {@code SchemaChange}, which its API hides. */
+/**
+ * Lets Tidemark's other packages read the individual changes, such as added or renamed fields, that
+ * an application has declared in a {@code SchemaChange}, without making them public API.
+ */
 public final class SchemaChangeAccess {
   private static volatile Function<Object, List<SchemaChangeStep>> reader;
 

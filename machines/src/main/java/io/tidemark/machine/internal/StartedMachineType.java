@@ -6,11 +6,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives other Tidemark packages access to the internals behind a public {@code MachineSet}: its
- * handlers and codecs, its topic, and the client for its partitions. Features such as the outbox
- * need these, but applications should not see them.
+ * Gives other Tidemark packages access to the internals behind a public {@code MachineSet}, which
+ * represents all state machines of one type: its handlers and codecs, its topic, and the client for
+ * its partitions. Features such as the outbox need these, but applications should not see them.
  *
- * @param declared null outside of the cluster
+ * @param logic the type's handlers and codecs
+ * @param declared the definition of the topic that stores the type's events, or null in a client
+ *     outside of the cluster
+ * @param calls sends requests to that topic's partitions
  */
 public record StartedMachineType(
     ActorSystem<?> system,

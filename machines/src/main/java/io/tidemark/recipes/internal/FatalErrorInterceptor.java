@@ -7,9 +7,10 @@ import akka.actor.typed.TypedActorContext;
 import java.util.function.Supplier;
 
 /**
- * Wraps an {@link Error} from the application actor that {@code LeaderElection} runs in an ordinary
- * exception, so that only this actor fails. Akka would otherwise exit the JVM on a missing class or
- * a stack overflow, and each newly elected node would crash in turn.
+ * Guards the application's actor that {@code LeaderElection} runs on the elected node. If the actor
+ * throws an {@link Error}, this interceptor wraps it in an ordinary exception, so that only the
+ * actor fails. Akka would otherwise exit the JVM on a missing class or a stack overflow, and each
+ * newly elected node would crash in turn.
  */
 public final class FatalErrorInterceptor extends BehaviorInterceptor<Object, Object> {
   public FatalErrorInterceptor() {

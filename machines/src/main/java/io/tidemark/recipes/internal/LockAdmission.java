@@ -3,15 +3,15 @@ package io.tidemark.recipes.internal;
 /**
  * Detects that a lock is overloaded, and then limits the length of its queue.
  *
- * <p>If claims arrive faster than the lock is handed over, the queue grows until the wait reaches
- * the callers' timeout. From then on, the first waiter is always about to give up, and leaves
- * before it learns of its grant, so nobody obtains the lock. The lock does not know the timeouts,
- * but it can count these missed turns. After several in a row, it rejects new claims unless the
- * queue is short.
+ * <p>If claims (requests for the lock) arrive faster than the lock is handed over, the queue grows
+ * until the wait reaches the callers' timeout. From then on, the first waiter is always about to
+ * give up, and leaves before it learns of its grant, so nobody obtains the lock. The lock does not
+ * know the timeouts, but it can count these missed turns. After several in a row, it rejects new
+ * claims unless the queue is short.
  *
  * <p>Invariant: only new claims are affected. A claim that is in the queue keeps its place.
  *
- * @param limit the number of claims at which new claims are rejected, or 0 if not overloaded
+ * @param limit the queue length at which new claims are rejected, or 0 if not overloaded
  * @param missedTurns how many waiters in a row gave up while they were first in the queue
  * @param hasNewClaims whether a claim has joined since the last missed turn
  */

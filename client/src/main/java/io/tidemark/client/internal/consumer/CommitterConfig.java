@@ -4,7 +4,11 @@ import com.typesafe.config.Config;
 import io.tidemark.internal.settings.SettingsReader;
 import java.time.Duration;
 
-/** The validated values of {@code tidemark.committer}. They can be checked without a client. */
+/**
+ * The validated settings under {@code tidemark.committer}, which control how a consumer's offset
+ * commits are batched. Unlike the public {@code CommitterSettings}, they can be read and checked
+ * before a client exists.
+ */
 public final class CommitterConfig {
   public static final String CONFIG_PATH = "tidemark.committer";
 

@@ -8,7 +8,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
-/** The validated values of {@code tidemark.consumer}. They can be checked without a client. */
+/**
+ * The validated settings under {@code tidemark.consumer}. Unlike the public {@code
+ * ConsumerSettings}, they can be read and checked before a client exists.
+ */
 public final class ConsumerConfig {
   public static final String CONFIG_PATH = "tidemark.consumer";
 

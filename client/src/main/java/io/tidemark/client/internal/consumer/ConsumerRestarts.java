@@ -29,7 +29,7 @@ import org.slf4j.Logger;
  * <p>Invariant: the stream always completes after a stop. Normally the running consumer completes
  * it. During a backoff, or if the consumer fails while stopping, a kill switch does.
  *
- * @param <C> the control of one run of the consumer
+ * @param <C> the type of the materialized value through which a running consumer is stopped
  */
 public final class ConsumerRestarts<C> {
   private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);

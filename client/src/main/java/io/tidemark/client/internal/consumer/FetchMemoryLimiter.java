@@ -9,13 +9,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the memory for records that a consumer of many partitions has fetched and not emitted yet.
- * The fuller it is, the less each fetch asks for. When it is full, only partitions without fetched
- * records may fetch.
+ * Limits the memory for records that a consumer has fetched but not yet emitted to its stream. Each
+ * partition fetches ahead independently, so the limit is divided among them: the more partitions
+ * the consumer reads, the fewer bytes each fetch requests, down to 64 KiB.
  *
- * <p>A partition without fetched records may always fetch. Otherwise, one blocked stream could
- * block all others forever. So the limit can be exceeded by one answer per partition, and each
- * answer has at least one batch.
+ * <p>Once the limit is reached, a partition must emit all its buffered records before it fetches
+ * again. A partition with an empty buffer may always fetch, so that one blocked partition cannot
+ * starve the others. The limit can therefore be exceeded by one fetch response per partition.
  */
 public final class FetchMemoryLimiter {
   /** A smaller fetch is not worth a request. */

@@ -7,7 +7,10 @@ import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.settings.SettingsReader;
 import java.time.Duration;
 
-/** The validated values of {@code tidemark.producer}. They can be checked without a client. */
+/**
+ * The validated settings under {@code tidemark.producer}. Unlike the public {@code
+ * ProducerSettings}, they can be read and checked before a client exists.
+ */
 public final class ProducerConfig {
   public static final String CONFIG_PATH = "tidemark.producer";
 

@@ -7,9 +7,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
- * Passes records and flushes from any thread to a topic's actor. The actor gets one message for all
- * new items, because a message per record would cost more than the record. If the actor stops, all
- * remaining items are returned and none is lost.
+ * Passes records and flush requests from application threads to the producer's actor for one topic.
+ * The actor is woken by a single message and then takes all queued items, because an actor message
+ * per record would be too expensive. If the actor stops, each remaining item is handed to a
+ * rejection callback, so that no sender waits forever.
  */
 public final class SendQueue {
   /** Number of items that the actor processes before other actors may use its thread. */

@@ -6,10 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Collects the callbacks of a {@link SessionClient}'s completed commands and queries, and hands
- * them to the application's thread pool in batches, which saves a thread switch per reply. A reply
- * that a running task of that pool may be blocked on bypasses the others, unless it must be
- * delivered in order. This class is thread-safe.
+ * Collects the callbacks of completed commands and queries in a client of state machines or of the
+ * replicated journal. It hands them to the application's thread pool in batches, which saves a
+ * thread switch per reply. This class is thread-safe.
+ *
+ * <p>If the pool task that sent a request is still running, that task may be blocked waiting for
+ * the reply. Such a reply gets priority, unless its callback requires ordered delivery.
  */
 final class CallbackBatcher {
   private final ElasticThreadPool pool;

@@ -7,12 +7,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Limits the memory of the commands and queries that wait in one {@link SessionClient}, from their
- * submission until their callbacks start. This class is thread-safe.
+ * Limits the memory of the commands and queries that wait in one {@link SessionClient} (the client
+ * of a state machine type or of the replicated journal), from their submission until their
+ * callbacks start. This class is thread-safe.
  *
- * <p>Usage is counted separately for each partition's commands and queries, and the largest of
- * these queues is refused first. An unavailable partition, or a flood of queries, therefore leaves
- * room for the others.
+ * <p>Usage is counted separately for each partition's commands and queries. When memory runs short,
+ * new requests for the largest of these queues are rejected first. An unavailable partition, or a
+ * flood of queries, therefore leaves room for the others.
  */
 final class OperationMemoryLimiter {
   private static final long MAX_BYTES = 144 << 20;

@@ -5,12 +5,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Limits the memory of the replies that wait for the application's callbacks in one {@link
- * SessionClient}. This class is thread-safe.
+ * SessionClient} (the client of a state machine type or of the replicated journal). This class is
+ * thread-safe.
  *
- * <p>The client stops sending when undelivered replies fill their memory. That can deadlock,
+ * <p>The client stops sending requests when the waiting replies reach the limit. That can deadlock,
  * because a callback may be blocked in {@code join()} on a request that the client has not sent. So
- * after one second without progress, the client sends again. Above 32 MiB it then drops large
- * replies, and those requests fail with a timeout.
+ * after one second without progress, the client sends again. If the waiting replies then reach 32
+ * MiB, it drops further replies of 512 bytes or more, and their requests fail with a timeout.
  */
 final class ReplyMemoryLimiter {
   static final String REASON =

@@ -43,12 +43,14 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.IntUnaryOperator;
 
 /**
- * Sends commands and queries to one state machine type or replicated journal. This class is
- * thread-safe.
+ * The client that sends serialized commands and queries to the partitions of one state machine
+ * type, or of the replicated journal. It numbers the commands within a session, so that a retry
+ * after a failover does not run a command twice. This class is thread-safe.
  *
- * <p>Callers add operations to a queue. An internal actor passes them to {@link SessionCore}, which
- * batches and retries them, and performs its network I/O. The memory of both waiting operations and
- * undelivered replies is limited.
+ * <p>Callers add their requests to a queue, which an internal actor drains. {@link SessionCore}
+ * decides how the requests are batched and when they are retried, and the actor does the actual
+ * sending. The memory for waiting requests is limited, as is the memory for replies whose callbacks
+ * have not run yet.
  */
 public final class SessionClient {
   /** A flood of calls must not keep the actor from its replies. */

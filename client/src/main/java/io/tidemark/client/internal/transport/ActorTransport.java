@@ -22,8 +22,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Sends a client's requests to brokers over Akka's remoting and the data connections between nodes.
- * It is for actor systems that are trusted like a node; other clients use {@link
+ * Sends a client's requests to brokers over Akka's remoting and over the separate TCP connections
+ * on which nodes exchange records. It is for actor systems that may access the nodes' remoting
+ * ports, such as the nodes themselves. Other clients connect to a broker's client port with {@link
  * ClientPortTransport}.
  */
 public final class ActorTransport implements BrokerTransport {

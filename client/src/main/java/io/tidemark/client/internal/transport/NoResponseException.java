@@ -3,7 +3,10 @@ package io.tidemark.client.internal.transport;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
-/** No answer arrived in time, so the result of the request is unknown. */
+/**
+ * A broker did not respond to a client's request in time, so the request may or may not have taken
+ * effect.
+ */
 public final class NoResponseException extends TidemarkException {
   /**
    * @param error REQUEST_TIMED_OUT, or BROKER_NOT_AVAILABLE or RESTORING when brokers run but

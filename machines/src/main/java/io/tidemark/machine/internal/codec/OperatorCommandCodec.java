@@ -15,11 +15,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Turns the JSON that an operator has written into a serialized command.
+ * Turns the JSON that an operator has entered in the dashboard or on the command line into a
+ * serialized state machine command.
  *
- * <p>The JSON is untrusted. Its name can select only a class that the type has declared for
- * operators, and it is read with the same limits as a command from a client. It never reaches one
- * of Akka's serializers, even if the class is stored with one.
+ * <p>The JSON is untrusted. The operator can choose only among the command classes that the state
+ * machine type has declared for operators, and the JSON is read with the same limits as a command
+ * from a client. It never reaches one of Akka's serializers, even if the class is stored with one.
  */
 public final class OperatorCommandCodec {
   /** In Base64, this fits into an HTTP header of the default size. */

@@ -20,7 +20,8 @@ import java.util.function.Consumer;
  * work. Callbacks run under the runtime's error handling for queries, so an exception fails only
  * the operator's request and not the whole partition.
  *
- * @param answer ends the request
+ * @param host gives access to the replica's log and error handling
+ * @param answer sends the serialized reply to the operator, which completes the request
  */
 record InspectionReader(ReplicatedStateContext host, Consumer<ByteBuffer> answer) {
   private static final int FETCH_BYTES = 64 << 10;

@@ -21,9 +21,10 @@ import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
 import java.util.UUID;
 
 /**
- * Creates and holds the components that a {@link MachineHost} needs as both follower and leader,
- * such as the committed states and the indexes of timers and messages. They survive leadership
- * changes, and are passed together to the leader-only classes, which are recreated in every epoch.
+ * Creates and holds the components that a partition replica needs to host state machines as both
+ * follower and leader, such as the committed states and the indexes of timers and messages. They
+ * survive leadership changes, and are passed together to the leader-only classes, which are
+ * recreated in every epoch.
  */
 public final class MachineHostComponents<S> {
   /** The key of the timer that erases a machine whose deletion had to wait. */

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 /**
  * Serves the dashboard's and the command line's requests to inspect a state machine ({@link
  * MachineView}) or to list failed timers, messages and external calls ({@link ParkedWorkPage}). It
- * runs on the partition's leader, and admits only a few requests at a time because they read the
+ * runs on the partition's leader, and serves only a few requests at a time because they read the
  * log.
  *
  * <p>A view is consistent: it shows the state and the pending work as of one committed offset

@@ -11,14 +11,19 @@ import java.util.Map;
  * The counters and current problems that one partition replica reports about its state machines,
  * for metrics, the dashboard and the status command.
  *
- * @param machines those with events; an empty machine does not count
- * @param parked timers, calls and messages that have failed (M19); only a leader knows them
- * @param oldestParked null while none is listed
- * @param parkedCauses why the parked work fails; the counts may add up to less than {@code parked}
- * @param commands run here as the leader since the state was loaded, including failed ones
- * @param divergences events and snapshots that differed from this replica's own state (M16)
- * @param unavailable machines that this replica cannot serve (M15)
- * @param problems the newest faults, by machine ID; at most 20
+ * @param machines the number of state machines that have events, excluding deleted ones
+ * @param parked the number of timers, external calls and messages that have failed and wait to be
+ *     retried or discarded (M19). Only a leader knows them
+ * @param oldestParked the oldest of these failed items, or null if none is listed
+ * @param parkedCauses the failed items, counted by the reason for their failure. The counts may add
+ *     up to less than {@code parked}
+ * @param commands the number of commands, including failed ones, that this replica has run as the
+ *     leader since it loaded the partition
+ * @param divergences how often the state that this replica computed differed from the hash or
+ *     snapshot that the leader had logged (M16)
+ * @param unavailable the number of state machines whose state this replica cannot compute, for
+ *     example because an event handler throws (M15)
+ * @param problems up to 20 of the latest error descriptions, by state machine ID
  */
 public record MachinesStatus(
     String type,

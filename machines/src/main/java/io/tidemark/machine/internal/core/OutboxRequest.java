@@ -9,11 +9,15 @@ import java.nio.ByteBuffer;
 
 /**
  * A request by which an outbox, which publishes state machine events to an external system, reports
- * its progress or a failing event to a partition's leader. The progress becomes a compaction limit,
- * which protects unpublished events. The reply is a number whose meaning depends on the {@link
- * Action}.
+ * its progress or a failing event to a partition's leader. Log compaction stops at the reported
+ * offset, so that unpublished events are not deleted.
  *
- * @param event names an event for operators; empty for none
+ * @param action whether to report progress, ask where to resume, report a failing event or skip
+ *     that event. The first two are answered with an offset, and the others with 1 if the event is
+ *     skipped
+ * @param outbox the name of the outbox
+ * @param event a description of the failing event for operators, such as "event 7 of machine
+ *     'alice'", or an empty string
  */
 public record OutboxRequest(Action action, String outbox, long offset, int epoch, String event) {
   /** Calls carry the name of the constant. */

@@ -14,8 +14,9 @@ import java.util.List;
  * work consists of timers, messages and external calls that have failed and are kept until a retry
  * succeeds or an operator discards them.
  *
- * @param next the offset after which the next page begins; −1 if this is the last page
- * @param until the {@link Request#until} for the following pages
+ * @param next the log offset after which the next page begins, or −1 if this is the last page
+ * @param until the log offset at which the whole listing ends. Requests for further pages repeat
+ *     it, so that paging finishes even while new work keeps failing
  */
 public record ParkedWorkPage(List<Item> items, long next, long until) {
   static final int MAX_ITEMS = 50;

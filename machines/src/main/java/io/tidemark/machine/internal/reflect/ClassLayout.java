@@ -20,10 +20,12 @@ import java.util.stream.Stream;
 
 /**
  * Caches how to traverse the objects of a class by reflection: as a number, as a collection, field
- * by field, and so on. {@code StateFingerprint} and {@code HeapSizeEstimator} walk application
- * states very often, so each class is analyzed only once.
+ * by field, and so on. Replicas traverse the states of state machines very often, to hash them and
+ * to estimate their heap size, so each class is analyzed only once.
  *
- * @param parts for FIELDS and PRODUCT, sorted by name
+ * @param kind how objects of the class are traversed
+ * @param parts the fields to visit, sorted by name, if the class is an ordinary class, a record or
+ *     a Scala case class; otherwise empty
  */
 record ClassLayout(Kind kind, List<Part> parts) {
   /** The first kind whose type fits is that of a class. */

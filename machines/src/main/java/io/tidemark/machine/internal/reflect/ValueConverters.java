@@ -8,7 +8,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The converters that an application has registered for one state machine type. Immutable.
+ * The immutable set of converters that an application has registered for one state machine type. A
+ * converter is a pair of functions that stores a class that Tidemark cannot serialize as another
+ * class, for example {@code Money} as a string.
  *
  * <p>The fields of a converted class may be caches, or may omit its contents. Code that compares or
  * hashes values therefore consults this class before it reads an object's fields.

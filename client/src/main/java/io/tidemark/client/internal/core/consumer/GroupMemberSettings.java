@@ -3,15 +3,17 @@ package io.tidemark.client.internal.core.consumer;
 import java.util.List;
 
 /**
- * The identity, subscription and timeouts with which a consumer takes part in its group.
+ * The identity, subscription and timeouts with which a consumer takes part in its consumer group.
  *
- * @param memberId new for each membership; empty for a consumer that selects its partitions itself
- *     and only commits
- * @param heartbeatIntervalMs interval between heartbeats; five times shorter while partitions move
- * @param sessionTimeoutMs the member counts as dead after this time without a heartbeat
- * @param drainTimeoutMs before a partition moves to another member, its records have this long to
- *     be committed
- * @param commitTimeoutMs how long a commit is retried
+ * @param memberId identifies the consumer to the group coordinator. It is empty if the partitions
+ *     are assigned manually and the group only stores offsets
+ * @param heartbeatIntervalMs the interval between heartbeats. A fifth of it is used during a
+ *     rebalance
+ * @param sessionTimeoutMs how long the coordinator waits for a heartbeat before it removes the
+ *     member
+ * @param drainTimeoutMs how long the consumer waits for the offsets of emitted records to be
+ *     committed before it gives up a revoked partition
+ * @param commitTimeoutMs how long an offset commit is retried
  */
 public record GroupMemberSettings(
     String groupId,

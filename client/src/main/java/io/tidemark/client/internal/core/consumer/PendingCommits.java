@@ -12,8 +12,9 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Offsets that wait to be committed. One request is in flight at a time, and further offsets are
- * combined into the next one.
+ * Holds the offsets that a consumer still has to commit to its group coordinator, and the callers
+ * that wait for those commits. One commit request is in flight at a time, and offsets that arrive
+ * meanwhile are combined into the next request.
  */
 final class PendingCommits {
   /** The waiting callers and their deadlines. */

@@ -7,9 +7,9 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * A pool for the arrays of acknowledged batches. Reused arrays need not be zeroed or
- * garbage-collected. The most recently returned array of a size is used first, because it is
- * probably still in the processor's cache.
+ * Lets a producer reuse the byte arrays of acknowledged record batches for new batches. Reused
+ * arrays need not be zeroed or garbage-collected. The most recently returned array of a size is
+ * used first, because it is probably still in the processor's cache.
  *
  * <p>Invariant: nobody uses an array while it is in the pool.
  */

@@ -14,8 +14,9 @@ import java.util.UUID;
 
 /**
  * Tells a transactional producer which broker is its transaction coordinator or a group's
- * coordinator. It caches the partition leaders of the two internal topics, and ignores metadata
- * with an older leader epoch.
+ * coordinator. As in Kafka, a coordinator is the leader of a partition of the internal topic for
+ * transactions or for consumer groups. This class caches those leaders, and ignores metadata with
+ * an older leader epoch.
  */
 final class CoordinatorCache {
   record Leader(PartitionId partition, int broker, int epoch) {}

@@ -7,8 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A batch of records for one partition. Once it is sent, its bytes do not change until its result
- * is known.
+ * A batch of records that a producer is filling or sending to one partition, together with the
+ * records' callbacks and the number of send attempts. Once the batch has been sent, its bytes do
+ * not change until the producer knows whether it was written.
  */
 final class OutgoingBatch {
   private final List<Object> callbacks;

@@ -6,8 +6,9 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * A serialized record before it is added to a batch. The batch then keeps only the callback, so
- * that unacknowledged records need little memory.
+ * A serialized record on its way from a producer's {@code send} method to a record batch. The batch
+ * copies the record's bytes and keeps its callback, so this object can be garbage-collected before
+ * the record is acknowledged.
  */
 public final class OutgoingRecord extends SendQueueItem {
   public final int partition;

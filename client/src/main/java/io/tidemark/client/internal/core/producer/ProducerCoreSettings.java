@@ -9,10 +9,10 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Settings for batches, requests and retries.
+ * The settings that control how a producer batches records and retries produce requests.
  *
- * @param batchBytes records are collected up to this size. While they cannot be sent, a batch may
- *     have four times this size, but at most 1 MiB; a larger record is sent alone
+ * @param batchBytes the size at which a batch is ready to be sent. A batch that has to wait may
+ *     grow to four times this size, but at most to 1 MiB. A larger record is sent alone
  * @param linger how long a record may wait for others to share its batch
  * @param deliveryTimeout how long a record is retried before it fails
  * @param requestTimeout after this time without an answer, a request counts as lost

@@ -13,9 +13,10 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Sends the requests of a client's {@link CommandQueue} and {@link ReadQueue}s to the replicas of
- * one partition. It tracks the leader, and resends a request when the leader changes or no response
- * arrives. A retry keeps its request ID, so a late response to any attempt still counts.
+ * Sends a client's batches of commands and queries, for state machines or the replicated journal,
+ * to the replicas of one partition. It tracks the leader, and resends a request when the leader
+ * changes or no response arrives. A retry keeps its request ID, so a late response to any attempt
+ * still counts.
  */
 final class PartitionRequestSender {
   private static final long MS = 1_000_000;

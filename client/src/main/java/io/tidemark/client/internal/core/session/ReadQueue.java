@@ -17,11 +17,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Batches and sends a client's queries to the state machines or the journal of one partition.
- * Linearizable reads, local reads and watches each have their own queue.
+ * Batches and sends a client's queries to the state machines or the journal of one partition. There
+ * are separate queues for linearizable queries, for queries that accept stale data, and for
+ * watches, which are answered only when the state changes.
  *
- * <p>Queries go to the replica on the client's own node if there is a suitable one, and otherwise
- * to the leader. After the local replica has failed to respond, they go to the leader for a second.
+ * <p>Queries go to the replica on the client's own node if that replica can serve them, and
+ * otherwise to the leader. After the local replica has failed to respond, they go to the leader for
+ * one second.
  */
 final class ReadQueue {
 

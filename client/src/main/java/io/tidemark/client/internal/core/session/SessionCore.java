@@ -20,11 +20,12 @@ import java.util.stream.Stream;
 
 /**
  * Implements the client logic for one state machine type or replicated journal. It routes each
- * command or query to the queue of its partition, which batches it (M25) and retries it until its
- * timeout. Commands are numbered within a session, so that a retry does not run them twice (M5).
+ * command or query to the queue of its partition, where requests are batched (M25) and retried
+ * until they time out. Commands are numbered within a session, so that a retry does not run them
+ * twice (M5).
  *
- * <p>This class performs no I/O and acts only through its {@link Port}, so the simulator can run
- * it. Times are monotonic nanoseconds.
+ * <p>This class performs no I/O, so that the simulator can run it. Its owner sends the requests by
+ * implementing the callback interface {@link Port}. Times are monotonic nanoseconds.
  */
 public final class SessionCore {
   private static final long MS = 1_000_000;

@@ -9,13 +9,15 @@ import java.util.function.IntUnaryOperator;
  * One serialized command or query that a client submits to a state machine or to the replicated
  * journal, with its timeout and the callback for its result.
  *
- * @param kind COMMANDS, READ, READ_LEADER, READ_LOCAL or WATCH. A linearizable read waits for the
- *     client's earlier commands to the same partition
- * @param partitionOf maps the topic's number of partitions to the call's partition
- * @param body the state's own format; never changed afterwards
- * @param position a read sees at least the records below this offset, and those that the client has
- *     seen. A watch waits for a change at or above it. Otherwise 0
- * @param timeoutNanos for all attempts together
+ * @param kind whether this is a command, a query (and with which consistency), or a watch, which is
+ *     a query that is answered after the next change. A linearizable query waits for the client's
+ *     earlier commands to the same partition
+ * @param partitionOf computes the target partition from the topic's number of partitions
+ * @param body the serialized request, which only the receiver interprets. It must not be modified
+ * @param position a log offset, or 0 if none applies. A query's answer reflects at least the
+ *     records below this offset, and those that the client has already seen. A watch waits for a
+ *     change at or above this offset
+ * @param timeoutNanos the time limit for all attempts together
  */
 public record SessionOperation(
     SessionRequest.Kind kind,

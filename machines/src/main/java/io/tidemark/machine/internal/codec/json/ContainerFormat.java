@@ -30,12 +30,18 @@ import org.pcollections.MapPBag;
 import org.pcollections.MapPSet;
 
 /**
- * Reads and writes collections, maps, arrays and optionals as JSON, preserving their class and
- * iteration order so that handlers behave identically on every replica.
+ * Reads and writes the collections, maps, arrays and optionals in a state machine's commands,
+ * events and states as JSON. A restored collection must behave like the original, or handlers would
+ * compute different results on different replicas.
+ *
+ * <p>Well-known classes, such as {@code ArrayList} and {@code TreeMap}, are rebuilt by the
+ * factories in {@link ContainerTypes}. The JDK's views and unknown lists, sets and maps come back
+ * as unmodifiable standard collections with the same elements. Writing fails if there is no
+ * suitable replacement.
  *
  * <p>A collection becomes a JSON array. A map becomes an object if its keys can serve as field
  * names, and otherwise an array of pairs. If the declared type does not imply the class and the
- * comparator, a wrapper names them: <code>{"&#64;TreePSet reverse":[3,2,1]}</code>.
+ * comparator, a wrapper names them: <code>{"&#64;TreeSet reverse":[3,2,1]}</code>.
  */
 final class ContainerFormat implements JsonFormat {
   private static final String TAG = "@";

@@ -18,8 +18,11 @@ import java.util.Objects;
  * function. Writing applies the downgrade function, and throws {@link NeedsNewerVersionException}
  * if that would lose information.
  *
- * @param unconverted the format that a release without this conversion would use; null if that
- *     always fails
+ * @param change holds the upgrade and downgrade functions
+ * @param former the JSON reader and writer of the old class
+ * @param unconverted the JSON reader that a release without this conversion would use, which serves
+ *     to check that such a release cannot misread the written JSON. It is null if that reader would
+ *     always reject the JSON
  */
 public record ConvertedFormat(
     SchemaChangeStep.Converted change, JsonFormat former, JsonFormat unconverted)

@@ -13,10 +13,14 @@ import java.io.IOException;
 import java.util.function.Function;
 
 /**
- * Stores a value in the form that the application's converter gives it. A converter can lose
+ * Reads and writes the JSON of a class for which the application has registered a {@code
+ * ValueConverter}, for example to store {@code Money} as a string. A converter can lose
  * information, so each value is converted back and compared with the original before it is written.
  *
- * @param declared the converter's class or one of its subclasses
+ * @param declared the declared class of the values, which is the class that the converter handles
+ *     or a subclass
+ * @param stored the JSON reader and writer for the converted values
+ * @param equality compares the copy with the original if the class does not override {@code equals}
  */
 record CustomConverterFormat(
     Class<?> declared,

@@ -25,8 +25,10 @@ import java.util.stream.Stream;
  * Reads and writes JSON for a declared type that can hold several classes, such as a sealed
  * interface or {@code Object}, by storing the class's name with the value: {@code {"Card":{…}}}.
  *
- * <p>Declared classes are stored under their simple names, so they can move between packages.
- * {@link Others} restricts which further names are accepted, so that a client cannot make a node
+ * <p>Classes that are known in advance, such as the implementations of a sealed interface, are
+ * stored under their simple names, so they can move between packages. Each instance is configured
+ * to accept either no further classes, standard ones such as numbers and collections, or any class.
+ * The last option is never used for a client's requests, so that a client cannot make a node
  * instantiate arbitrary classes.
  */
 public final class PolymorphicFormat implements JsonFormat {

@@ -15,12 +15,16 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * Recreates an application's object from its deserialized field values. It finds a suitable
- * constructor of a Java, Scala or Kotlin class by reflection, and verifies that the constructor
- * keeps the values unchanged, so that the object equals the one that was stored.
+ * Creates objects of one of the application's classes from deserialized field values, when a state
+ * machine's command, event or state is read from JSON. It finds a suitable constructor of the Java,
+ * Scala or Kotlin class by reflection. Creating an object fails if the constructor changes a value,
+ * because the object would then differ from the one that was stored.
  *
- * @param fields in the order of these values
- * @param isSingleton whether the call always returns the same instance
+ * @param fields the fields to restore, in the order in which their values must be passed
+ * @param call the function that turns an array of field values into the object, usually by invoking
+ *     the constructor
+ * @param isSingleton whether the class has one shared instance, such as a Scala {@code object},
+ *     which is returned instead of a new object
  */
 public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingleton) {
   /** A modifier that Java 17 does not name. */

@@ -16,7 +16,8 @@ import java.util.stream.Stream;
 /**
  * Hashes the declarations that decide which stored events and states a release can read: class
  * names, fields, enum constants and schema changes. A replica uses the hash to notice that its
- * checkpoint is from other code, even if the application has not raised the type's version.
+ * checkpoint (a local file that saves replaying the whole log at startup) was written by a release
+ * with different classes, even if the application has not raised the state machine type's version.
  */
 public final class SchemaFingerprint {
   private final Set<Class<?>> seen = new HashSet<>();

@@ -15,8 +15,9 @@ import java.util.stream.Stream;
  * application has declared for a state machine type. The JSON codec derives from them what each
  * class looked like in an older version.
  *
- * @param all the steps of the schema changes, oldest first
- * @param converters apply in every version
+ * @param all the individual changes, oldest first
+ * @param converters the application's functions that store one class as another, which apply in
+ *     every schema version
  */
 public record SchemaHistory(List<SchemaChangeStep> all, ValueConverters converters) {
   public static final SchemaHistory NONE = new SchemaHistory(List.of(), ValueConverters.NONE);

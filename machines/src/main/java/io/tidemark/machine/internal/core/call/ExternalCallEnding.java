@@ -7,13 +7,16 @@ import io.tidemark.internal.stream.FieldWriter;
 import java.util.List;
 
 /**
- * How an external call has ended. Every call ends with exactly one tombstone, whose header holds
- * this value, so that operators can see finished calls for as long as the log has them.
+ * Records how a state machine's external call has ended: with a result, with a failure, cancelled
+ * by the state machine, or discarded by an operator. A pending call is a keyed record in the log,
+ * and a tombstone for that key ends it. This value is stored in the tombstone's header, so that
+ * operators can see finished calls until compaction removes them.
  *
- * <p>The tombstone of a timer or a parked message has this header only if the work was cancelled or
+ * <p>The tombstone of a timer or a failed message has this header only if the work was cancelled or
  * discarded instead of being run.
  *
- * @param detail the beginning of the failure's description; otherwise empty
+ * @param detail the first 200 characters of the error description if the call has failed; otherwise
+ *     empty
  */
 public record ExternalCallEnding(Kind kind, String detail) {
   public static final ExternalCallEnding RESULT = new ExternalCallEnding(Kind.RESULT, "");

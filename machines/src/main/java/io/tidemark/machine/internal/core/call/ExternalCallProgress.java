@@ -5,15 +5,15 @@ import io.tidemark.internal.stream.FieldWriter;
 import java.util.UUID;
 
 /**
- * The ID and the failed attempts of an external call. They are part of the call's record, which the
- * leader writes again after each failed attempt, so that its successor continues with the same
- * count and backoff.
+ * The ID and the failed attempts of an external call. They are part of the call's log record, which
+ * the leader writes again after each failed attempt, so that the next leader continues with the
+ * same count and backoff. Times are in monotonic cluster time, which counts the milliseconds for
+ * which the partition has been running, across failovers.
  *
- * @param firstOffset of the call's first record; −1 in that record itself
- * @param createdMs when the call was made, in monotonic cluster time; −1 in its first record
- * @param retryAtMs when the next attempt is due, in monotonic cluster time; {@code Long.MAX_VALUE}
- *     after a final failure
- * @param lastFailure null until an attempt has failed
+ * @param firstOffset the log offset of the call's first record, or −1 in that record itself
+ * @param createdMs when the state machine requested the call, or −1 in the first record
+ * @param retryAtMs when the next attempt is due, or {@code Long.MAX_VALUE} if no retry follows
+ * @param lastFailure why the latest attempt failed, or null if none has failed
  */
 public record ExternalCallProgress(
     UUID id, long firstOffset, long createdMs, long retryAtMs, StoredFailure lastFailure) {

@@ -7,12 +7,13 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Why an external call or a message has no result, as it is stored in the log. The texts are
- * truncated, so that a failure always fits into a record together with its request.
+ * Describes, in the log, why a state machine's external call or its message to another state
+ * machine has failed. The texts are truncated, so that a failure always fits into a record together
+ * with its request.
  *
- * @param callId empty for a message
- * @param attempts the number of the call's attempts that have ended; 0 for a message
- * @param exceptionClass of the last attempt; empty if there was no exception
+ * @param callId the ID of the external call, or empty for a message
+ * @param attempts how many attempts of the call have ended, or 0 for a message
+ * @param exceptionClass the class name of the last attempt's exception, or empty if there was none
  */
 public record StoredFailure(
     Kind kind, String callId, long attempts, String exceptionClass, String message) {

@@ -18,10 +18,12 @@ import java.util.List;
  * The log record that remembers a command with an idempotency key. It contains the reply, to answer
  * retries, and the command, to detect a key that is reused for a different command.
  *
- * @param name see {@link #nameOf}
- * @param usedMs on the partition's {@code MonotonicClusterTime}
- * @param digest of the bytes of a command that is null here; otherwise 0
- * @param command null if it did not fit beside its events
+ * @param name the state machine's ID and the idempotency key, separated by a zero byte
+ * @param usedMs when the command ran, in milliseconds of the partition's running time, from which
+ *     the key's expiry is computed
+ * @param digest a hash of the command if the command itself is omitted; otherwise 0
+ * @param command the serialized command, or null if it was too large to be stored together with its
+ *     events
  */
 public record IdempotencyKeyRecord(
     ByteBuffer name, long usedMs, ByteBuffer reply, long digest, Payload command) {

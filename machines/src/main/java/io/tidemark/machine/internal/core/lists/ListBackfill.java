@@ -30,8 +30,8 @@ import java.util.function.Function;
  * commands keep running and update their own entries meanwhile (E13).
  *
  * <p>It first removes entries whose state machine no longer exists. It then scans the log, because
- * memory holds only hashes of passivated IDs, and evaluates the condition for each state machine
- * when it reaches that state machine's last record.
+ * memory holds only hashes of the IDs of passivated state machines, and evaluates the condition for
+ * each state machine when it reaches that state machine's last record.
  */
 final class ListBackfill<S> {
   /** Visits that wait for a load or a retry. */

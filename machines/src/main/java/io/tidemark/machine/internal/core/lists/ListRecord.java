@@ -10,8 +10,8 @@ import java.nio.ByteBuffer;
  * with an empty ID is the list's status instead, which says which version of the application has
  * completely built the list.
  *
- * @param id empty for the status
- * @param isPresent false for a tombstone
+ * @param id the state machine's ID, or empty in a status record
+ * @param isPresent true to add the entry, or false for a tombstone that removes it
  */
 public record ListRecord(String list, String id, boolean isPresent) {
   public static final char KIND = 'l';

@@ -15,10 +15,12 @@ import java.util.UUID;
  * receiving partition's leader. It holds the oldest unacknowledged messages in order and without
  * gaps, so the receiver can detect duplicates from the last ID that it accepted (E3).
  *
- * @param cluster the sender's cluster ID (E7)
- * @param type of the sending machines
- * @param messages the values of {@code MessageEnvelope}s
- * @param accepted the last message that the sender has accepted in the opposite direction
+ * @param cluster the sender's cluster ID, by which the receiver rejects messages from another
+ *     cluster (E7)
+ * @param type the name of the sending state machines' type
+ * @param messages the serialized messages, each with the IDs of its sender and receiver
+ * @param accepted the ID of the last message that the sending partition has accepted from the
+ *     receiving partition, which acknowledges messages in the opposite direction
  */
 public record Delivery(
     UUID cluster,

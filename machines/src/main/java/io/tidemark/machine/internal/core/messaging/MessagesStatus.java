@@ -6,11 +6,14 @@ import java.util.Map;
  * The backlog of messages between state machines that one partition replica reports for metrics and
  * the status command.
  *
- * @param pending sent and committed, but not acknowledged
- * @param parked received messages whose handler has failed, and the messages queued behind them
- *     (E6)
- * @param oldestPendingMs the age of the oldest pending one; 0 without one, and on a follower
- * @param waiting by receiving type: why it has accepted nothing for 5 s; only a leader knows that
+ * @param pending the number of outgoing messages that are committed here, but that their receivers
+ *     have not acknowledged
+ * @param parked the number of received messages that wait for a retry because their handler has
+ *     failed, including the messages queued behind them (E6)
+ * @param oldestPendingMs the age of the oldest unacknowledged message; 0 if there is none, and on a
+ *     follower
+ * @param waiting the reason for the delay, for each receiving state machine type that has accepted
+ *     no message for 5 seconds. Only a leader reports this
  */
 public record MessagesStatus(
     long pending, long parked, long oldestPendingMs, Map<String, String> waiting) {

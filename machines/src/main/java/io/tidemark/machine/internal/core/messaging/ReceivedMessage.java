@@ -11,8 +11,10 @@ import java.util.UUID;
  * A message from another state machine, together with what the receiving partition must know about
  * the sender to address a reply.
  *
- * @param type of the sending machine
- * @param asker see {@link ResultCommand#askerOf}
+ * @param type the name of the sending state machine's type
+ * @param asker a hash of the sender's topic ID. The reply carries it back, so that a type that was
+ *     deleted and recreated does not receive its predecessor's replies
+ * @param envelope the message, with the IDs of its sender and receiver
  */
 public record ReceivedMessage(String type, long asker, MessageEnvelope envelope) {
   /** Returns whether this is a reply to a removed type that had the same name as the receiver's. */

@@ -10,9 +10,10 @@ import java.util.List;
  * The wire format of the response to a state machine command or query: either a serialized reply or
  * an error. A request that is answered with an error has changed nothing.
  *
- * @param value null with an error
- * @param reason empty without an error
- * @param thrown the exception of the application's code, and its causes; or empty
+ * @param value the serialized reply, or null if the request failed
+ * @param reason the error message, or empty if the request succeeded
+ * @param thrown the exception that the application's code threw, followed by its causes; empty if
+ *     there was none
  */
 public record MachineReply(
     ErrorCode error, Payload value, String reason, List<SerializedThrowable> thrown) {

@@ -4,11 +4,16 @@ package io.tidemark.machine.internal.core.model;
  * The application version of a state machine type, and its settings for caching, snapshots and
  * idempotency keys. Limits apply to each partition separately.
  *
- * @param version of the application's code
- * @param idempotencyMs how long the reply of an idempotency key is kept
- * @param snapshotBytes a snapshot needs at least this size of events since the last one
- * @param chunkBytes a larger state is serialized on another thread, and written in such chunks
- * @param keyHashBits of idempotency keys; simulations take few, so that keys collide
+ * @param version the version number that the application has declared for the type's code
+ * @param maxInMemory how many state machines may stay in memory before some are passivated
+ * @param idempotencyMs how long the reply to a command with an idempotency key is kept to answer
+ *     retries
+ * @param snapshotBytes how many bytes of events a state machine must at least write before its next
+ *     snapshot is due
+ * @param chunkBytes the size of the parts in which a large snapshot is written. States above this
+ *     size are serialized on another thread
+ * @param keyHashBits how many bits of each idempotency key's hash are indexed. Simulations use few
+ *     bits to provoke collisions
  */
 public record MachineSettings(
     int version,

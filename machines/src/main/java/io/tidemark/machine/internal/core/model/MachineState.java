@@ -8,15 +8,16 @@ import io.tidemark.machine.internal.reflect.ValueConverters;
  * snapshot is due and detects mutated or diverged states. It is immutable, so a leader can hold the
  * committed state for queries alongside newer, uncommitted states for commands.
  *
- * @param offset of that record; −1 for an empty machine
- * @param number how many events it has had
- * @param state null when this replica cannot compute it
- * @param fingerprint of the state when it was computed
- * @param otherVersion the highest version, besides this code's, that has written events since the
- *     last snapshot that this replica has read; or 0
- * @param eventBytes the size of the records since its last snapshot
+ * @param offset the log offset of the state machine's latest record, or −1 if it has none
+ * @param number how many events have been applied to the state machine
+ * @param state the application's state object, or null if this replica cannot compute it
+ * @param fingerprint the hash that the state had when it was computed
+ * @param otherVersion the highest application version, other than the running one, that has written
+ *     events since the last snapshot that this replica read; 0 if there is none
+ * @param eventBytes the size of the state machine's records since its last snapshot
  * @param snapshotBytes the size of that snapshot
- * @param converters the classes that the fingerprint must skip
+ * @param converters the application's custom serialization functions, whose classes are left out of
+ *     the hash
  */
 public record MachineState<S>(
     String id,

@@ -11,8 +11,9 @@ import java.util.List;
  * timers, messages and external calls, and a page of its history (E15). Values are rendered as
  * text, so these tools do not need the application's classes. Strings that do not apply are empty.
  *
- * @param problem why the state is not shown
- * @param work the parked work first
+ * @param problem why the state cannot be shown, or empty if it is shown
+ * @param work the pending timers, messages and external calls, beginning with those that have
+ *     failed
  */
 public record MachineView(
     String stateType,

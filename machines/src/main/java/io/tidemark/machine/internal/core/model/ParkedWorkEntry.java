@@ -11,9 +11,11 @@ import java.util.List;
  * client to report to, so it is parked: it is kept until a retry succeeds or an operator discards
  * it (M19).
  *
- * @param id of its machine
- * @param command the stored type of its command
- * @param attempts by this leader, or for an external call by all leaders
+ * @param id the ID of the state machine that owns the item
+ * @param key identifies the item within that state machine, such as a timer's key
+ * @param command the name under which the class of the failing command or call is stored
+ * @param attempts how often the current leader has tried the item. For an external call, the
+ *     attempts of earlier leaders count too
  */
 public record ParkedWorkEntry(String id, String key, String command, long attempts, String reason) {
   /** A parked message is stored as a timer whose key starts with this prefix. */

@@ -8,8 +8,10 @@ import java.nio.ByteBuffer;
 /**
  * A serialized command, query, reply, event or state.
  *
- * @param type tells the application's codec how to read the bytes
- * @param bytes must never be changed or consumed
+ * @param type a label, usually with the class's name and schema version, that says how to
+ *     deserialize the bytes
+ * @param bytes the serialized value. The buffer is shared, so neither its content nor its position
+ *     may be changed
  */
 public record Payload(String type, ByteBuffer bytes) {
   public static final Payload NONE = new Payload("", LengthPrefixedList.NONE);

@@ -11,8 +11,9 @@ import java.util.UUID;
  * Running outcomes as commands gives their handlers the same atomicity, versioning and failure
  * handling as other commands. Clients cannot send one.
  *
- * @param asker see {@link #askerOf}; 0 for a call
- * @param source the type of the machine that has replied; {@link #OUTSIDE} for a call
+ * @param asker a hash of the requesting state machine's topic ID, which keeps a deleted and
+ *     recreated type from receiving its predecessor's replies; 0 for an external call
+ * @param source the type name of the state machine that has replied, or empty for an external call
  */
 public record ResultCommand(long asker, String source, Payload request, Payload reply) {
   public static final String OUTSIDE = "";

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  * which may not have the exception's class. Both are truncated, because replies are stored in the
  * log.
  *
- * @param text its class and its message
+ * @param text the exception's class name and message
  */
 public record SerializedThrowable(String text, List<StackTraceElement> frames) {
   private static final int MAX_CAUSES = 5;

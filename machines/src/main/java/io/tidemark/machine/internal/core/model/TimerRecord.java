@@ -13,10 +13,13 @@ import java.nio.ByteBuffer;
  * timer has its own record key and contains the command to run, so it survives the compaction of
  * the state machine's events. External calls and failed messages are stored in this format too.
  *
- * @param startedMs on the partition's {@code MonotonicClusterTime}
- * @param progress null unless the record holds an external call or its result
- * @param ending null unless the record is the tombstone of an external call, or of other work that
- *     was cancelled or discarded
+ * @param id the ID of the state machine that owns the timer
+ * @param startedMs when the timer was started, on a clock that counts the partition's running time
+ *     across failovers
+ * @param progress an external call's ID and failed attempts; null unless the record holds such a
+ *     call or its result
+ * @param ending why the work has ended; null unless the record is the tombstone of an external
+ *     call, or of other work that was cancelled or discarded
  */
 public record TimerRecord(
     String id,

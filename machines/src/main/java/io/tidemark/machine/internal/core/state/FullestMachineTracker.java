@@ -9,7 +9,8 @@ import java.util.Map;
 /**
  * Reports how close the fullest state machine of a partition is to a fixed limit, such as the
  * maximum number of waiters for a lock, so that operators can be warned before requests fail. It
- * covers the {@link CapacityLimited} states for which this leader has run commands.
+ * covers only states that report their usage by implementing {@link CapacityLimited}, and for which
+ * this leader has run commands.
  */
 public final class FullestMachineTracker {
   /** Only the few machines above it need an entry. */

@@ -12,9 +12,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Lets a command read committed records by their offsets. A command cannot wait for I/O, so it
- * starts the reads here, tells the runtime to call it again, and then finds the records. Records
- * that no command has asked for within a second are dropped.
+ * Reads committed log records by offset for a request that a partition's leader is executing, such
+ * as an operator's request to discard failed work. The leader must not block on I/O, so the first
+ * lookup only starts the reads. The request is executed again later, and then finds the records
+ * here. Records that nobody collects within a second are dropped.
  */
 public final class RecordLookup {
   private static final long KEEP_NANOS = 1_000_000_000;

@@ -9,11 +9,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The state machines that a replica must load after starting from a checkpoint, to learn whether
- * its code can read them (M15). These are the ones that were unreadable before the restart, and the
- * ones with records after the checkpoint, which a newer release may have written.
+ * Tracks the state machines that a restarted replica must load to find out whether the running
+ * release of the application can read them (M15). A replica normally starts from a checkpoint, a
+ * local file that saves replaying the whole log, and so would notice unreadable data only when the
+ * data is needed.
  *
- * <p>Beyond a limit, a state machine is checked only at its next use, like any passivated one.
+ * <p>The check covers the state machines that were unreadable before the restart, and those with
+ * records after the checkpoint, which a newer release may have written. At most 10,000 are tracked,
+ * and any others are checked when they are next used.
  */
 final class UncheckedMachines {
   private static final int MAX_IDS = 10_000;

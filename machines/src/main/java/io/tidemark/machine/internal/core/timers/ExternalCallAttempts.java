@@ -22,15 +22,17 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Invokes the application's functions for external calls (side effects such as HTTP requests), and
- * enforces the timeout and concurrency limit of each request class (E8, E11).
+ * Runs the application's functions that perform state machines' external calls (side effects such
+ * as HTTP requests). An attempt is one invocation of such a function. Each Java class of call, such
+ * as {@code ChargeCard}, has its own timeout and its own limit on concurrent attempts, which this
+ * class enforces by failing overdue attempts and queueing excess ones (E8, E11).
  *
- * <p>The limits apply per node, so all partitions of a state machine type share an instance, and
- * each partition bounds the attempts that it queues. The shared state changes only under {@link
- * Port#locked}, and application code never runs under that lock.
+ * <p>The concurrency limit applies per node, so all partitions of a state machine type on a node
+ * share one instance. A lock guards the queues, and application code never runs under that lock.
  *
- * <p>Invariant: a started attempt has exactly one outcome. It counts against the limit until its
- * function has returned, and the returned stage has completed or been cancelled.
+ * <p>Invariant: a started attempt has exactly one outcome, which is a result or a failure. Even
+ * after a timeout, the attempt counts against the limit until the function has returned and its
+ * {@code CompletionStage} has completed or been cancelled.
  */
 public final class ExternalCallAttempts {
   /** A replica that is removed never reports the commit of its outcomes, so they expire. */

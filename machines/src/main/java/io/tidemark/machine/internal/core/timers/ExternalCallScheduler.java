@@ -26,8 +26,9 @@ import java.util.function.Consumer;
  * TimerScheduler}, which runs the handler or schedules a retry (E8 to E11). An instance lives for
  * one leader epoch.
  *
- * <p>Each request class has its own queues for first attempts and retries, so one failing service
- * does not delay the others. Only calls that can start soon are read into memory.
+ * <p>Each Java class of call, such as {@code ChargeCard}, has its own queues for first attempts and
+ * retries, so one failing service does not delay the others. Only calls that can start soon are
+ * read into memory.
  *
  * <p>Invariant: an outcome is ignored if its call has been cancelled or replaced, even by a record
  * that is not yet committed.

@@ -19,9 +19,9 @@ import java.util.UUID;
  * started as a leader, but whose outcomes it could not commit before it lost the leadership.
  *
  * <p>The controller moves leaderships without notice, for example back to a node that has
- * restarted. The attempts then keep running here, and the next leader collects their outcomes with
- * a {@code FormerLeaderPoll} instead of repeating them (E17). An attempt is forgotten when a
- * committed record replaces its call.
+ * restarted. The attempts then keep running here, and the next leader asks this replica for their
+ * outcomes instead of repeating them (E17). An attempt is forgotten when a committed record updates
+ * or ends the call.
  */
 public final class FormerLeaderAttempts {
   /**

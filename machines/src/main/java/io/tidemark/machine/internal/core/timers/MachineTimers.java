@@ -23,12 +23,15 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Indexes a partition's committed timers and external calls on every replica, so that a new leader
- * can continue them after a failover (M13, E8). Their commands stay in the log, and memory holds
- * only a small {@link TimerIndexEntry} for each.
+ * Indexes the committed timers and external calls of a partition's state machines. Every replica
+ * keeps this index, so that a new leader can continue the work after a failover (M13, E8).
  *
- * <p>Invariant: each entry either waits in one queue, ordered by due time, or is marked as taken
- * because the leader is processing it.
+ * <p>To save memory, an index entry holds the due time and the log offset, but not the command to
+ * run. The leader reads the command from the log, or from a cache of recently started timers. This
+ * class also owns that cache and the bookkeeping for unfinished external calls.
+ *
+ * <p>Invariant: an entry that the leader is processing is not handed out as due again until it is
+ * rescheduled or the leadership changes.
  */
 public final class MachineTimers {
   /** At most, while the index grows. It includes the queues. */

@@ -14,9 +14,9 @@ import java.util.TreeSet;
 
 /**
  * Keeps the bookkeeping for a partition's unfinished external calls that does not fit into the
- * compact timer index, where the calls themselves are tracked. It assigns each request class a
- * small number that selects its queues, and tracks when calls began, so that metrics can report the
- * age of the oldest.
+ * compact timer index, where the calls themselves are tracked. It assigns each Java class of call,
+ * such as {@code ChargeCard}, a small number under which calls of that class are queued, and tracks
+ * when calls began, so that metrics can report the age of the oldest.
  */
 public final class PendingExternalCalls {
   private static final long COHORT_MS = 1_000;

@@ -12,8 +12,9 @@ import io.tidemark.machine.internal.core.model.TimerRecord;
  * calls and failed messages between state machines are stored as timers too, with wrapped commands
  * and generated keys that would mean nothing to an operator.
  *
- * @param senderType empty unless the work is a received message
- * @param senderId empty unless the work is a received message
+ * @param senderType the type of the sending state machine if the record holds a received message;
+ *     otherwise empty
+ * @param senderId the ID of that state machine, or empty
  */
 public record StoredWork(String senderType, String senderId, Payload command) {
   public static StoredWork of(TimerRecord record) {

@@ -8,8 +8,10 @@ import io.tidemark.machine.internal.core.model.TimerRecord;
  * its full record. It is packed into two longs, because a partition can have millions of timers.
  * Entries are ordered by due time, and then by offset.
  *
- * @param bits from the highest: the time in ms, the class of a call, the logarithm of the record's
- *     size, the failed attempts of this leader, and whether the time is wall-clock time
+ * @param bits the packed fields, starting at the most significant bit: the due time in
+ *     milliseconds, a number that identifies an external call's Java class, the base-2 logarithm of
+ *     the record's size, the number of failed attempts under this leader, and whether the due time
+ *     is wall-clock time rather than the partition's running time
  */
 public record TimerIndexEntry(long bits, long offset) implements Comparable<TimerIndexEntry> {
   static final int MAX_CALL_CLASS = 255;
