@@ -35,9 +35,10 @@ import java.util.function.Supplier;
  * operators' requests to take, list, verify or restore backups. These tasks take long, so a client
  * polls by repeating its request with the same ID, and gets the progress so far.
  *
- * <p>Each new controller creates a new instance. All I/O goes through {@link BackupPort}, so the
- * class also runs in the deterministic simulator. It is not thread-safe. Call {@link #step} after
- * each input and callback, and every 100 ms unless it is idle.
+ * <p>Each new controller creates a new instance. All I/O goes through the {@link BackupPort}
+ * interface, so the class also runs in the deterministic simulator. It is not thread-safe. Call
+ * {@link #step}, which starts the work that is due, after each input and callback, and every 100 ms
+ * unless it is idle.
  */
 public final class BackupCore {
 

@@ -23,9 +23,9 @@ import java.util.Map;
 
 /**
  * Verifies, at an operator's request, that all backups in an object store are intact. It first
- * checks that the stored objects cover every offset range in each backup's manifest, and then reads
- * those objects to detect corruption. The work is split into short blocking steps so that progress
- * can be reported. Use it from one thread at a time.
+ * checks that the stored objects cover every offset range in each backup's manifest (its list of
+ * partitions and offsets), and then reads those objects to detect corruption. The work is split
+ * into short blocking steps so that progress can be reported. Use it from one thread at a time.
  */
 final class BackupVerification {
 

@@ -9,9 +9,14 @@ import io.tidemark.internal.retry.RequestIdGenerator;
 import java.util.List;
 
 /**
- * Forwards requests to the active controller. It repeats a request when the controller has changed,
- * is not active or cannot handle it yet, until a timeout. The controller accepts repeated requests.
- * A pure core.
+ * Forwards requests, such as a client's topic creation or a leader's ISR change, from a broker to
+ * the active controller, so that their senders need not find the controller or handle its
+ * failovers. It performs no I/O itself, and returns the messages to send as effects.
+ *
+ * <p>A request is sent again if no response arrives, if another node becomes the active controller,
+ * or after most retriable errors. The controller may therefore receive a request that it has
+ * already carried out, and this class relies on the controller to make that harmless. After 30
+ * seconds, the sender gets the last error, or a timeout if the outcome is unknown.
  */
 final class ControllerRequestForwarder {
   /** Marks a request whose answer is not needed. */

@@ -6,7 +6,11 @@ import io.tidemark.internal.coordinator.group.GroupSettings;
 import io.tidemark.internal.coordinator.transaction.TransactionCoordinatorKind;
 import java.util.List;
 
-/** The kinds of coordinators that a broker runs. A new kind is added here. */
+/**
+ * Lists the kinds of Kafka-style coordinators that every broker runs: the consumer group
+ * coordinator and the transaction coordinator. The code that hosts coordinators is generic, so a
+ * new kind must be added to this list.
+ */
 public final class CoordinatorKinds {
   private CoordinatorKinds() {}
 

@@ -20,8 +20,9 @@ import java.util.function.Predicate;
  *
  * <p>It first tries to fetch only the lost batches from other replicas ({@link LogRepairAttempts}).
  * If that is impossible, it replaces the whole log. The controller removes the replica from the
- * in-sync replicas (ISR) and the eligible leader replicas (ELR), the log is moved to a quarantine
- * folder, and the replica copies its leader's log from the start.
+ * in-sync replicas (ISR) and the eligible leader replicas (ELR, former ISR members that may still
+ * be elected), the log is moved to a quarantine folder, and the replica copies its leader's log
+ * from the start.
  *
  * <p>Invariants: a log is quarantined only while another replica leads or a backup is being
  * restored, and this replica is in neither ISR nor ELR. The last replica with a partition's records

@@ -12,11 +12,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Collects the ISR proposals of a broker's leaders into batches, as Kafka's brokers do (KIP-497). A
- * pure core.
+ * Combines the ISR changes that a broker's partition leaders propose into batched AlterPartition
+ * requests to the controller, as Kafka's brokers do (KIP-497). When a node returns, thousands of
+ * partitions may propose a change at once, and separate requests would flood the controller.
  *
- * <p>Invariants: at most one batch is in flight, and at most one proposal of each partition waits.
- * So a slow controller gets larger requests, and never more of them.
+ * <p>Invariants: at most one batch is in flight, and only the newest proposal of each partition
+ * waits for the next batch. A slow controller therefore receives larger requests rather than more
+ * requests.
  */
 final class IsrProposalBatcher {
   /** More than a broker can lead. */

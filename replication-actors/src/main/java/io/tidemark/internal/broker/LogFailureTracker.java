@@ -20,9 +20,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Tracks which of this broker's replicas have a working log. If a log fails, only that replica goes
- * offline (KIP-112). It is restarted with its own backoff, and the controller is notified. A pure
- * core.
+ * Tracks which of this broker's replicas have a working log. If a log fails, for example with an
+ * I/O error, only that replica goes offline (KIP-112). This class decides when to notify the
+ * controller and when to restart the replica, with a separate backoff for each replica. It performs
+ * no I/O itself.
  *
  * <p>Invariant: a replica never leads again in an epoch in which its log failed. Its followers may
  * have records of that epoch that the log has lost, and it would write different ones at the same

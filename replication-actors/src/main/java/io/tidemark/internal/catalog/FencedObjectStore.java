@@ -16,7 +16,8 @@ import java.util.function.Supplier;
  *
  * <p>Changes to that folder are allowed only while the metadata lists this process as a permitted
  * writer, and the newest fencing token in the store ({@link FencingTokenFolder}) was written by
- * this cluster. Reads are always allowed.
+ * this cluster. A fencing token is a numbered marker object that the folder's current owner writes
+ * periodically. Reads are always allowed.
  */
 public final class FencedObjectStore implements ObjectStore {
   public static final String FENCED =

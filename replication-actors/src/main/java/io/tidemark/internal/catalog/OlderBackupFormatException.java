@@ -1,7 +1,8 @@
 package io.tidemark.internal.catalog;
 
 /**
- * An older build wrote this backup in a format that is no longer read. The backup is not damaged.
+ * Thrown when a backup was written by an older version of Tidemark, in a format that this version
+ * no longer reads. It lets callers tell such a backup from a corrupt one.
  */
 final class OlderBackupFormatException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;

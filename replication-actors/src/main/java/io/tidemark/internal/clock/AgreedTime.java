@@ -5,9 +5,10 @@ package io.tidemark.internal.clock;
  * and retention use it so that one wrong clock cannot make them act early. The two bounds are
  * normally equal, and differ only while no majority agrees, as with two nodes whose clocks differ.
  *
- * @param earliestMs most clocks have reached this time
- * @param latestMs most clocks have not passed this time
- * @param isKnown false for a moment after the node's start; both times are then its own clock's
+ * @param earliestMs the lower bound: a majority of the clocks has reached this time
+ * @param latestMs the upper bound: a majority of the clocks has not passed this time
+ * @param isKnown false until the node has learned the median after its start. Both bounds then come
+ *     from the node's own wall clock
  * @param isDoubted whether the time results from a large forward jump of a single clock that is not
  *     accepted yet; see {@link ClockJumpGuard}
  */

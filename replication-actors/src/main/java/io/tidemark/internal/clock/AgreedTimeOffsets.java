@@ -5,7 +5,8 @@ package io.tidemark.internal.clock;
  * ms from this node's monotonic clock. The node can thus compute the agreed time at any moment,
  * even if its own wall clock jumps or the controller is unreachable.
  *
- * @param isLone whether only one clock has shown this time
+ * @param isLone whether the median was computed from a single clock, as in a cluster of one node,
+ *     so that no other clock confirms it
  */
 public record AgreedTimeOffsets(long earliestMs, long latestMs, boolean isKnown, boolean isLone) {
   public static final AgreedTimeOffsets UNKNOWN = new AgreedTimeOffsets(0, 0, false, false);

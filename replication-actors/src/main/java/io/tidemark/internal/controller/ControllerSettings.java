@@ -14,8 +14,8 @@ import java.util.Map;
  * @param maxPendingReplies maximum number of requests that wait for their records to be committed
  * @param leaderBalanceInterval how often leaderships return to the preferred leaders
  * @param topicDefaults settings for new topics that do not specify them, see {@link TopicConfig}
- * @param raiseFeatureLevelAfter the feature level rises when all nodes have supported a higher one
- *     for this long
+ * @param raiseFeatureLevelAfter how long all nodes must have supported a higher feature level (the
+ *     cluster-wide version of record and message formats) before the controller switches to it
  */
 public record ControllerSettings(
     Duration sessionTimeout,

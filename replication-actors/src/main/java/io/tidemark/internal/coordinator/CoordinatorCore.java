@@ -12,8 +12,8 @@ import java.util.function.Consumer;
  * requests, responses, cluster metadata and the time, and executes the returned effects.
  *
  * <p>This interface lets one actor class serve both {@code CoordinatorRuntime}, which manages
- * consumer groups and transactions, and {@code Standby}, which runs one replica of a replicated
- * state.
+ * consumer groups and transactions, and {@code Standby}, which maintains the in-memory state on one
+ * replica of a state machine or journal partition.
  */
 public interface CoordinatorCore {
   /**

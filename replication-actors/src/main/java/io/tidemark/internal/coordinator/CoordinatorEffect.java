@@ -5,7 +5,8 @@ import java.util.List;
 
 /**
  * An action, such as appending records or replying to a client, that a {@code Coordinator} returns
- * to its caller because it performs no I/O itself.
+ * to its caller because it performs no I/O itself. A coordinator runs on a partition's leader, and
+ * stores state such as consumer groups or transactions in that partition.
  */
 public sealed interface CoordinatorEffect<A, R> {
 

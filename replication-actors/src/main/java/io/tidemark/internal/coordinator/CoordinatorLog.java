@@ -7,9 +7,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Lets a coordinator's state ({@code CoordinatorShard}) append records to its partition and send
- * requests without performing I/O. Records are queued and written in batches, and a request is sent
- * only after the records before it are committed.
+ * Lets the logic of a coordinator ({@code CoordinatorShard}), for example for consumer groups or
+ * transactions, append records to the partition that stores its state, and send requests without
+ * performing I/O. Records are queued and written in batches, and a request is sent only after the
+ * records before it are committed.
  *
  * @param <R> type of records
  */

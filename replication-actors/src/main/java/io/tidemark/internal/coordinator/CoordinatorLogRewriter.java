@@ -8,7 +8,8 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 
 /**
- * Keeps a coordinator's log short, so that replaying it after a failover stays fast.
+ * Keeps the log of a consumer group or transaction coordinator short, so that replaying it after a
+ * failover stays fast.
  *
  * <p>The log is not compacted. Instead, when it has grown enough, the current state of every key (a
  * group ID or transactional ID) is appended again, spread over several batches. Everything before

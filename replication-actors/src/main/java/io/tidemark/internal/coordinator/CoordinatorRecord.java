@@ -1,8 +1,8 @@
 package io.tidemark.internal.coordinator;
 
 /**
- * A state change that a coordinator stores in its partition of an internal topic, so that its
- * successor can rebuild the state after a failover.
+ * A state change that a coordinator, for example of consumer groups or transactions, stores in its
+ * partition of an internal topic, so that its successor can rebuild the state after a failover.
  */
 public interface CoordinatorRecord {
   /**

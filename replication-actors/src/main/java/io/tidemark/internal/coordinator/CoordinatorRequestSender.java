@@ -25,9 +25,11 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Sends requests to partition leaders and the controller on behalf of a broker's coordinators or of
- * a replicated state, and matches the responses to callbacks. It also holds the current time and
- * cluster metadata for them, and collects the effects that their actor will execute.
+ * Sends requests to partition leaders and the controller on behalf of a broker's consumer group and
+ * transaction coordinators, or of the code that runs a state machine or journal partition, and
+ * matches the responses to callbacks. These callers have no clock or I/O of their own, so this
+ * class also gives them the current time and cluster metadata, and collects the effects that their
+ * actor will execute.
  *
  * <p>Each request gets exactly one response, possibly a timeout, and never before the sending
  * method has returned. Retries keep the request ID, so a response to any attempt counts. Otherwise

@@ -9,8 +9,9 @@ import java.util.function.Supplier;
 
 /**
  * An action, such as sending a request or running blocking work, that {@code
- * CoordinatorRuntimeActor} executes for the coordinators or the replicated state that it hosts,
- * which perform no I/O themselves.
+ * CoordinatorRuntimeActor} executes for the logic that it hosts, because that logic performs no I/O
+ * itself. The actor hosts either a broker's consumer group and transaction coordinators, or the
+ * in-memory state of one state machine or journal partition.
  */
 public sealed interface CoordinatorRuntimeEffect {
   /**

@@ -1,15 +1,18 @@
 package io.tidemark.internal.coordinator;
 
 /**
- * Limits of a {@code Coordinator}.
+ * The limits that bound the memory and log size of a {@code Coordinator}, which keeps state such as
+ * consumer groups or transactions in memory and writes each change to a partition of an internal
+ * topic.
  *
  * @param maxPendingReplies maximum number of unanswered requests
- * @param appendBytes maximum size of a batch
- * @param rewriteBytes number of bytes after which the whole state is written again, so that the
- *     older log can be deleted
+ * @param appendBytes maximum size of a record batch that the coordinator writes
+ * @param rewriteBytes how much the log may grow before the whole state is written again, so that
+ *     the older records can be deleted
  * @param retryBackoffMs pause before a batch is repeated that failed because too few replicas were
  *     in sync
- * @param maxRecordBytes the limit for the part of a record that clients can make grow
+ * @param maxRecordBytes maximum size of the client-supplied contents of one record, such as a
+ *     consumer group's offsets or a transaction's list of partitions
  */
 public record CoordinatorSettings(
     int maxPendingReplies,

@@ -7,9 +7,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A coordinator log that discards everything. Before {@code Coordinator} writes records, it checks
- * that they can be replayed by loading them into a throwaway state, which gets this log so that the
- * check has no side effects.
+ * A coordinator log that discards everything. Before a {@code Coordinator} writes the records that
+ * store its state, such as consumer groups or transactions, it checks that they can be replayed by
+ * loading them into a throwaway state, which gets this log so that the check has no side effects.
  */
 final class DryRunCoordinatorLog<R> implements CoordinatorLog<R> {
   @Override

@@ -7,10 +7,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A read-only map from topic names to IDs and partition counts, in which a coordinator looks up the
- * topics that clients name. It hides the internal topic that stores the coordinator's own state. It
- * wraps the immutable cluster metadata, so creating one topic does not require copying all the
- * others.
+ * A read-only map from topic names to IDs and partition counts, in which a coordinator, such as
+ * that of consumer groups, looks up the topics that clients name. It hides the internal topic that
+ * stores the coordinator's own state. It wraps the immutable cluster metadata, so creating one
+ * topic does not require copying all the others.
  */
 final class OtherTopicsView extends AbstractMap<String, TopicIdAndPartitionCount> {
   private final Map<String, TopicImage> topics;

@@ -17,8 +17,8 @@ import org.pcollections.TreePMap;
  * continue this work after a failover, and tells every node which requests and background tasks
  * must wait for a restore.
  *
- * @param topics the restored topics until the restore is finished; true while a topic's replicas
- *     are still downloading its records
+ * @param topics the topics of a restore that is not finished yet, each mapped to whether its
+ *     replicas are still downloading records
  * @param orders each node's {@code tidemark.restore} settings, until the new cluster is restored
  */
 public record BackupsImage(

@@ -13,7 +13,7 @@ import org.pcollections.TreePMap;
  *
  * <p>Invariant: the level never decreases, and every registered broker supports it.
  *
- * @param builds of the registered brokers, by ID
+ * @param builds each registered broker's release and supported feature levels, by broker ID
  */
 public record FeaturesImage(FeatureLevel level, PMap<Integer, BuildVersion> builds) {
   static final FeaturesImage NONE = new FeaturesImage(FeatureLevel.NONE, TreePMap.empty());

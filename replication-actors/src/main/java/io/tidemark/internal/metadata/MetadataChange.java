@@ -10,7 +10,8 @@ import java.util.Set;
  * publishes this on its actor system's event stream. The affected partitions are listed, so that
  * subscribers need not scan all partitions after each change.
  *
- * @param partitions all that were created, changed or deleted, or whose topic's settings changed
+ * @param partitions the partitions that were created, changed or deleted, or whose topic's settings
+ *     changed
  */
 public record MetadataChange(
     MetadataImage before, MetadataImage after, Set<PartitionId> partitions) {

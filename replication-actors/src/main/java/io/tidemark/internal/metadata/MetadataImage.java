@@ -31,29 +31,34 @@ import org.pcollections.PSet;
 import org.pcollections.TreePMap;
 
 /**
- * The cluster's metadata at one offset: the result of applying all records of the metadata log.
- * Immutable; a new image shares most of its data with the previous one.
+ * An immutable view of the cluster's metadata, such as brokers, topics and partition leaders. Each
+ * node builds it by applying the records of the controller quorum's metadata log up to some offset.
+ * Applying a record returns a new image, which shares most of its data with the previous image.
  *
- * <p>Applying a record that does not fit throws an exception, for example after a gap or with a
- * wrong broker epoch. A replica that continued would differ from the others forever.
+ * <p>Applying a record that does not fit throws an exception, for example if an offset was skipped
+ * or the record names an outdated registration of a broker. A node that continued would differ from
+ * the others forever.
  *
  * @param nextOffset offset of the next record to apply
- * @param clusterId a random ID that is the same on all nodes: the incarnation of the first broker
- *     that registered; null before that
+ * @param clusterId a random ID that is the same on all nodes: the ID that the first broker to
+ *     register had generated for its process; null before that
  * @param brokers the brokers by ID
  * @param topicsByName the topics by name
  * @param topicsById the same topics by ID
  * @param partitions the state of each partition
  * @param assignments the partitions with a replica on each broker
- * @param preferredLeaders of how many partitions each broker is the first replica
- * @param nextProducerId all IDs below it are already assigned
+ * @param preferredLeaders for each broker, the number of partitions that have it as their preferred
+ *     leader (first replica)
+ * @param nextProducerId the lowest producer ID that has not been reserved yet
  * @param acls the access rules
  * @param deletedTopics IDs of the last deleted topics, oldest first. A broker that was down deletes
  *     their logs when it returns
  * @param backups the state of backups and restores
- * @param versions the feature level, and the builds of the brokers
- * @param nodes the modes of nodes, and other facts that outlast their registrations
- * @param settings those that were changed at run time
+ * @param versions the release that each broker runs, and the feature level, which determines the
+ *     record and message formats that the cluster may use
+ * @param nodes facts about nodes that survive their restarts, such as whether an operator is
+ *     emptying a node in order to remove it
+ * @param settings the settings that operators have changed at run time, such as client quotas
  * @param hostings which nodes run each state machine type or the entity journal, by topic name;
  *     removed types keep an entry
  */

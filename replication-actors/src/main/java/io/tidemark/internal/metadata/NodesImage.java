@@ -14,12 +14,13 @@ import org.pcollections.TreePMap;
 
 /**
  * The part of the cluster's metadata about nodes that must survive their restarts, such as whether
- * an operator is draining a node. It is separate from {@link RegisteredBroker}, which is replaced
- * each time a node starts.
+ * an operator is draining a node (emptying it before removal). It is separate from {@link
+ * RegisteredBroker}, which is replaced each time a node starts.
  *
- * @param states by broker ID; a broker without an entry is {@link NodeState#ACTIVE}
- * @param seenOffsets how much of the metadata log each directory is known to have stored; a shorter
- *     log reveals a disk that was rolled back
+ * @param states each node's administrative state, by broker ID; a node without an entry is in
+ *     normal service ({@link NodeState#ACTIVE})
+ * @param seenOffsets how much of the metadata log each node's data directory is known to have
+ *     stored; a shorter log reveals a disk that was rolled back
  * @param survivor the broker from which an operator last rebuilt the controller quorum by force; −1
  *     for none
  */

@@ -8,21 +8,25 @@ import java.util.UUID;
  * A broker's entry in the cluster's metadata: how to reach it, and whether the controller considers
  * it alive. Each start of the broker's process replaces the entry.
  *
- * @param epoch offset of its registration record, so different for each incarnation (KIP-380)
+ * @param epoch the broker epoch, which is the offset of this registration in the metadata log and
+ *     therefore differs for each start (KIP-380)
  * @param incarnation a new ID for each start of the process
  * @param directoryId identifies the data directory
  * @param address {@code host:port} of its actor system
- * @param livenessPort a port that is open while the process lives; 0 for none
- * @param rack empty when not set
- * @param maxMessageBytes maximum message size of its transport
+ * @param livenessPort a TCP port that is open while the process runs, so that other nodes can
+ *     detect a crash quickly; 0 for none
+ * @param rack the broker's rack; empty when not set
+ * @param maxMessageBytes maximum message size of the broker's Akka remoting
  * @param fenced whether the broker counts as dead: it is in no ISR and leads no partition
  * @param shuttingDown whether it is handing over its leaderships; it gets no new ones until it
  *     registers again
  * @param interrupted whether it was fenced since it registered
  * @param expired whether a session timeout was the reason when it was last fenced
- * @param kafkaAddress {@code host:port} for Kafka's clients, empty when it takes none
+ * @param kafkaAddress {@code host:port} for Kafka's clients, or empty if the broker has no listener
+ *     for them
  * @param clientPort the port for Tidemark's clients, on the host of its address; 0 for none
- * @param revoked whether other nodes take over its entities; it never gets a session lease again
+ * @param revoked whether the broker's lease for running entities has been revoked, so that other
+ *     nodes may take them over. This registration never gets a lease again
  */
 public record RegisteredBroker(
     int id,

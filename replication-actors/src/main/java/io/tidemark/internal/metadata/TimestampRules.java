@@ -4,7 +4,8 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordReader;
 
 /**
- * The timestamps that a topic accepts (KIP-32, KIP-937).
+ * A topic's rules for the timestamps of produced records, which the partition's leader applies
+ * before it appends them (KIP-32, KIP-937).
  *
  * @param beforeMaxMs maximum distance of a record's timestamp behind the leader's clock; {@link
  *     #UNLIMITED} for any

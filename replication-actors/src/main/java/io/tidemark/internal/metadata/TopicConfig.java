@@ -11,18 +11,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A topic's settings.
+ * The parsed and validated settings of one topic, which are part of the cluster's metadata.
  *
- * @param minInsyncReplicas a write is committed only while at least this many replicas are in sync,
- *     but never more than the replication factor, see {@link #minIsr}
+ * @param minInsyncReplicas a write is committed only while at least this many replicas are in sync.
+ *     {@link #minIsr} caps the value at the replication factor
  * @param uncleanLeaderElection whether a replica that may lack committed records can become leader
  *     when no other is left. This gives availability, but can lose acknowledged records
  * @param maxMessageBytes maximum size of a record batch
  * @param retentionBytes minimum size of the records that each partition keeps; {@link #UNLIMITED}
  *     keeps all
  * @param retentionMs minimum time for which a record is kept; {@link #UNLIMITED} keeps it forever
- * @param compaction null if the topic is not compacted
- * @param tiering null if the topic is not tiered
+ * @param compaction the settings for log compaction; null if the topic is not compacted
+ * @param tiering the settings for moving old records to the object store; null if the topic does
+ *     not use tiered storage
  */
 public record TopicConfig(
     int minInsyncReplicas,

@@ -12,8 +12,9 @@ import java.util.UUID;
  *
  * @param id a new ID each time a topic with this name is created
  * @param partitions number of partitions; they are numbered from 0
- * @param configs the settings as text, as requested
- * @param defaults the defaults at its creation, for all other settings
+ * @param configs the settings that were explicitly set for this topic, as text
+ * @param defaults the default values from when the topic was created, which apply to all other
+ *     settings
  * @param config the parsed settings
  */
 public record TopicImage(

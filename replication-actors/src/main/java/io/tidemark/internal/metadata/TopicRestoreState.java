@@ -8,10 +8,11 @@ import io.tidemark.internal.record.ProducerIds;
  * download the backup, reject writes or pause retention. It also identifies the producers from
  * before the restore, which must be rejected: those with an ID below {@code fencedBelow}.
  *
- * @param source the restore from whose backup the replicas read; null when they do not
+ * @param source the running restore, which names the backup that the replicas must download; null
+ *     if they have nothing to download
  * @param sealed whether leaders reject writes, because a restore may replace the topic
- * @param kept whether retention, compaction and expiry wait. They would delete an old backup's
- *     records within seconds
+ * @param kept whether retention, compaction and the expiry of consumer groups are paused. They
+ *     could otherwise delete the records of an old backup within seconds of the restore
  */
 public record TopicRestoreState(
     RestoreState source, boolean sealed, boolean kept, long fencedBelow) {

@@ -20,8 +20,9 @@ import java.util.Set;
  * the old address.
  *
  * @param image this node's committed metadata
- * @param metAt the address from which the quorum last accepted a message of each broker. A voter
- *     that has moved may be needed for the majority that registers its move
+ * @param metAt the address from which the quorum last accepted a message of each broker. The
+ *     metadata alone is not enough, because a voter's new address may be committed only once that
+ *     voter takes part again
  * @param works whether this node's quorum has recently committed a record
  * @param isVouched whether this node, if it is new, may join the peer's cluster although their
  *     configured voters differ, because most of its own configured voters support that choice

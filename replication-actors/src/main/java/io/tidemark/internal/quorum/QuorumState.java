@@ -4,7 +4,11 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 
-/** The states of a quorum member and their legal transitions (KIP-595, KIP-996). */
+/**
+ * The Raft roles of a node in the controller quorum, such as follower, candidate and leader,
+ * together with its states during startup and after a failure (KIP-595, KIP-996). It also lists the
+ * legal transitions, so that a bug causes an exception instead of an unsafe change of role.
+ */
 enum QuorumState {
   /** Reading its log. */
   RECOVERING,

@@ -5,7 +5,7 @@ package io.tidemark.internal.replica;
  * older records of tiered topics.
  *
  * @param localStartOffset records below it are only in the store; 0 if all are on the disk
- * @param failure why it cannot upload or read an object; null if it can
+ * @param failure why the replica cannot upload or read an object; null if there is no problem
  */
 public record ArchiveStatus(long localStartOffset, String failure) {
   public static final ArchiveStatus NONE = new ArchiveStatus(0, null);

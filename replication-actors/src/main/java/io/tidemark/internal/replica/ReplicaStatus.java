@@ -4,12 +4,14 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.compaction.CompactionStatus;
 
 /**
- * The state of a replica, for monitoring. Its offsets are −1 while it does not run.
+ * The offsets and health of one partition replica, for monitoring. The offsets are −1 while the
+ * replica is not running.
  *
  * @param bytes size of the records on its disk
  * @param failure why the replica is offline; null when its log works
  * @param damaged whether its log has unreadable records
- * @param aheadOfLeader whether it keeps committed records that its leader lacks
+ * @param aheadOfLeader whether the replica has committed records that its leader lacks, and keeps
+ *     them instead of truncating its log
  */
 public record ReplicaStatus(
     PartitionId partition,

@@ -5,15 +5,18 @@ import io.tidemark.internal.log.LogState;
 import java.util.Optional;
 
 /**
- * Describes the records that a replica has discarded in order to follow its leader.
+ * Describes the records that a replica has discarded to make its log match its leader's, so that
+ * the truncation can be logged and shown in the dashboard.
  *
- * <p>Followers discard records in several situations, but always by writing one of four log events.
- * Deriving the description from the event means that no situation can go unreported. Retention and
- * compaction do not count, because they remove records from all replicas alike.
+ * <p>Followers discard records in several situations, but always by writing one of four events to
+ * their event-sourced log: a truncation, a restart with an empty log, or the replacement of the
+ * local records by a snapshot or by records in the object store. Deriving the description from the
+ * event means that no situation can go unreported. Retention and compaction do not count, because
+ * they remove records from all replicas alike.
  *
  * @param fromOffset the first discarded offset
  * @param untilOffset the offset after the last discarded one
- * @param reason a clause that can follow "because"
+ * @param reason the explanation for operators, worded so that it can follow "because" in a log line
  */
 public record DiscardedRecords(long fromOffset, long untilOffset, String reason) {
 

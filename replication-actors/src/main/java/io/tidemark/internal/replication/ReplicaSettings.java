@@ -1,21 +1,22 @@
 package io.tidemark.internal.replication;
 
 /**
- * Settings for replication.
+ * The size limits and timeouts with which a node's leaders and followers replicate their logs.
  *
  * @param fetchMaxBytes maximum size of a fetch in bytes; the first batch may exceed it
  * @param fetchMaxWaitMs how long a fetch waits at the leader for data, in ms
- * @param fetchMinBytes number of bytes that end this wait
- * @param lagTimeMaxMs a follower that has not caught up for longer leaves the ISR, in ms
- * @param requestTimeoutMs time for an answer in addition to the fetch's wait, before it counts as
- *     lost, in ms
+ * @param fetchMinBytes a waiting fetch is answered as soon as this many bytes are available
+ * @param lagTimeMaxMs how long a follower may fail to catch up before it is removed from the ISR,
+ *     in ms
+ * @param requestTimeoutMs how long to wait for a response before the request counts as lost, in
+ *     addition to the time that a fetch may wait at the leader, in ms
  * @param retryBackoffMs pause after a failed request, in ms
  * @param pendingMaxBytes maximum size of the writes that wait for a leader's disk, in bytes
  * @param retentionCheckMs how often a leader checks for records that can be deleted, in ms
- * @param slowFollowerTimeMaxMs a follower that holds up for longer what a majority already has
- *     leaves the ISR, in ms
- * @param flushTimeMaxMs a broker whose disk holds up writes for longer hands over its leaderships,
- *     in ms
+ * @param slowFollowerTimeMaxMs how long a follower may delay the commit of records that a majority
+ *     of the replicas already has, before it is removed from the ISR, in ms
+ * @param flushTimeMaxMs how long a broker's disk may delay writes before the broker hands its
+ *     partition leaderships to other brokers, in ms
  */
 public record ReplicaSettings(
     int fetchMaxBytes,

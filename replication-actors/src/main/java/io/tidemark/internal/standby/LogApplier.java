@@ -34,14 +34,15 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Applies a partition's committed records, in order, to the in-memory {@link ReplicatedState} of
- * one replica. On a follower it fetches them from the local log. On the leader, {@code
- * StandbyLeader} passes them in as they are committed (M1).
+ * Applies the committed records of a state machine or journal partition, in order, to the state
+ * that one replica keeps in memory ({@link ReplicatedState}). On a follower, this class fetches the
+ * records from the local log. On the leader, {@code StandbyLeader}, which runs the commands, passes
+ * the records in as they are committed (M1).
  *
  * <p>Compaction removes records that later ones replace, so a partly replayed log can yield a state
- * that never existed. The state therefore counts as complete only beyond the compacted range. It is
- * discarded and rebuilt after an unclean election, or if compaction removed tombstones that it had
- * not applied.
+ * that never existed. The state therefore counts as complete only once the whole compacted part of
+ * the log has been applied. It is discarded and rebuilt after an unclean election, or if compaction
+ * removed tombstones that it had not applied.
  *
  * <p>Invariant: a complete state equals the result of applying the uncompacted log up to the same
  * offset (M11).

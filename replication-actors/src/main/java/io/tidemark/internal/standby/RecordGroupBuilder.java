@@ -14,10 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Collects the records that a replicated state appends on the partition's leader, and assigns their
- * offsets and timestamps before they are written. It queues them in groups that are never split
- * across record batches, so that a command's records and its stored reply are committed together or
- * not at all.
+ * Collects the records that state machines or the replicated journal append on their partition's
+ * leader, and assigns their offsets and timestamps before they are written. A group is a run of
+ * consecutive records that is never split across record batches. A command's records share a group
+ * with the reply that is stored for retries, so that they are committed together or not at all.
  */
 final class RecordGroupBuilder implements ReplicatedStateLog {
   private static final long BUSY_BYTES = 8 << 20;

@@ -3,7 +3,8 @@ package io.tidemark.internal.standby;
 import io.tidemark.internal.clock.AgreedTime;
 
 /**
- * Produces the timestamps for the records that the leader of a replicated state appends.
+ * Produces the timestamps for the records that the leader of a state machine or journal partition
+ * appends.
  *
  * <p>It follows the wall-clock time on which the cluster's nodes agree, but ignores small backward
  * steps, so that state machines do not see time run backwards after a failover. Only if the last

@@ -7,15 +7,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The stored replies of one client's session with a partition. They let any leader answer a retried
- * command without running it again (M5, M7). This class is immutable.
+ * The stored replies of one client's session with a state machine or journal partition. They let
+ * any leader answer a retried command without running it again (M5, M7). This class is immutable.
  *
  * <p>Commands carry consecutive sequence numbers. Their replies are written to the partition's log
  * together with the commands' own records, and are kept until the client acknowledges them.
  *
- * @param id the offset of its first record
- * @param acknowledged commands below this number never run, and their replies are not needed
- * @param kept never empty
+ * @param id the session's ID, which is the log offset of the record that opened the session
+ * @param acknowledged the sequence number below which the client needs no more replies. A command
+ *     with a lower sequence number is no longer executed
+ * @param kept the log records with the replies that are still retained, oldest first. It always
+ *     includes the session's latest record
  */
 record ReplicatedSession(long id, long secret, long acknowledged, List<Replies> kept) {
   private static final byte VERSION = 1;

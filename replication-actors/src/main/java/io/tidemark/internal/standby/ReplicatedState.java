@@ -11,14 +11,15 @@ import java.util.function.Consumer;
 /**
  * State that every replica of a partition derives from the partition's log, so that a follower can
  * take over without replaying it. State machines and the journal for entities implement this
- * interface. {@code Standby}, called the runtime below, applies the log, deduplicates commands and
- * orders reads. It calls all methods on one thread, and the state has no clock or I/O of its own.
+ * interface. The class that hosts the state, {@code Standby} (the "runtime" in the method
+ * comments), applies the log, deduplicates commands and orders reads. It calls all methods on one
+ * thread, and the state has no clock or I/O of its own.
  *
  * <p>An implementation must keep committed state apart from changes that the leader has only
  * appended. Queries see only committed state, whereas commands see both (M2). If a command or query
  * throws, only that request fails, so neither may modify committed state. If another method throws,
- * the state is rebuilt from the log. Buffers are views of larger buffers, so copy any bytes that
- * you keep.
+ * the state is rebuilt from the log. The byte buffers passed to these methods are views of larger
+ * buffers, so copy any bytes that you keep.
  */
 public interface ReplicatedState {
   /**

@@ -5,11 +5,12 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Lets a {@code ReplicatedState} append records to its partition while its replica is the leader.
+ * Lets a {@code ReplicatedState}, the in-memory state and logic of a state machine or journal
+ * partition, append records to its partition while its replica is the leader.
  *
  * <p>Consecutive records form a group, which is written in one batch and is therefore committed
- * atomically. The runtime ends a group only between commands or after another call to the state, so
- * a failover never keeps half of a command's changes.
+ * atomically. The code that hosts the state ends a group only between commands, or after another of
+ * the state's methods has returned, so a failover never keeps half of a command's changes.
  */
 public interface ReplicatedStateLog {
   /** The offset that the next record gets. The leader stops if the log disagrees (J5). */

@@ -4,15 +4,17 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.nio.ByteBuffer;
 
 /**
- * Converts one leader's log offsets into revisions, which are numbers that keep increasing even if
- * the log loses records, as fencing tokens must (M21).
+ * Converts the log offsets of a state machine partition into revisions, which are version numbers
+ * that keep increasing even if the log loses records. Revisions can therefore serve as fencing
+ * tokens, with which an external system rejects a former holder of a lock (M21). Each leader has
+ * its own mapping.
  *
  * <p>Offsets are reused after an unclean election or a restore from a backup, and no node may know
  * how high they had been. Each leader therefore starts its revisions no lower than the current time
  * in microseconds, which advances faster than a partition can append records. This is a hybrid
  * logical clock.
  *
- * @param base a record's revision is its offset plus this
+ * @param base the number that is added to a record's offset to obtain its revision
  */
 record RevisionMapping(int leaderEpoch, long base) {
   static final RevisionMapping NONE = new RevisionMapping(0, 0);

@@ -18,7 +18,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Runs clients' commands on the leader of a replicated state, in order and at most once each.
+ * Runs clients' commands on the leader of a state machine or journal partition, in order and at
+ * most once each.
  *
  * <p>A client retries after a timeout or failover without knowing whether its command ran. It
  * therefore opens a session and gives each command a sequence number. This class stores the replies

@@ -20,13 +20,18 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * Sends the record batches of a replicated state's leader to the local partition replica, and
- * reports the results in order. On a network with long round trips, waiting for each commit would
- * add latency, so {@code RoundPacer} may allow several appends in flight (M25).
+ * Writes the records that commands have produced on the leader of a state machine or journal
+ * partition. It sends them as produce requests to the partition's replica on the same node, retries
+ * while too few replicas are in sync, and reports the results in the order of the requests.
  *
- * <p>Invariant: an append that is sent behind another one states its expected offset. If the
- * replica has rejected the earlier append, it therefore also rejects the later one, whose records
- * depend on it (M1).
+ * <p>On a network with long round trips, waiting for each append to be committed before sending the
+ * next would add latency. Several appends may then be in flight at once. {@code RoundPacer} decides
+ * when to start the next append, based on measured round-trip times (M25).
+ *
+ * <p>Invariant: an append that is sent while an earlier append is in flight states the offset at
+ * which it must begin. If the replica has rejected the earlier append, that offset does not match,
+ * so the replica also rejects the later records, which were computed from the rejected changes
+ * (M1).
  */
 final class StandbyAppendPipeline {
   static final int RETRY_BACKOFF_MS = 5;

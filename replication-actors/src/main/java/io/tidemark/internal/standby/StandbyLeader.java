@@ -21,13 +21,14 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Runs the commands of a replicated state while the local replica leads its partition, for at most
- * one leader epoch.
+ * Runs clients' commands against the in-memory state of a state machine or journal partition while
+ * the local replica leads that partition, for at most one leader epoch.
  *
  * <p>It first appends an empty record, the marker. When the marker is committed and applied, the
  * state includes everything that earlier leaders committed, and commands can run. The log need not
- * be replayed, because the replica has been applying it as a follower (M1). A {@link Coordinator}
- * batches the commands' records and delays the replies until they are committed.
+ * be replayed, because the replica has been applying it as a follower (M1). This class reuses
+ * {@link Coordinator}, which also stores consumer groups, to batch the commands' records and to
+ * delay the replies until those records are committed.
  */
 final class StandbyLeader {
   private static final int MAX_PENDING_REPLIES = 10_000;

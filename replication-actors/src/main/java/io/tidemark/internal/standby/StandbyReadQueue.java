@@ -24,13 +24,14 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Delays queries on one replica of a replicated state until the replica is recent enough to answer
- * them.
+ * Delays queries on one replica of a state machine or journal partition until the replica has
+ * applied enough of the log to answer them.
  *
  * <p>For a linearizable read, it asks the leader for the latest committed offset, and waits until
- * the log is applied that far. Reads share such a request, which is called a round. A local read
- * waits only for the offset that its client names (M8, M9). Watches, which are queries that wait
- * for a change, use a separate instance so that they cannot starve other reads.
+ * the log is applied that far. Reads share such a request, which is called a round. A local read,
+ * which may return stale data, does not contact the leader and waits only for the minimum offset
+ * that its client names (M8, M9). Watches, which are queries that wait for a change, use a separate
+ * instance so that they cannot starve other reads.
  *
  * <p>Invariant: a read uses only a round that began after the read arrived. An earlier round could
  * miss an acknowledged write.

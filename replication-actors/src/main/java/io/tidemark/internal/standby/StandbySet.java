@@ -13,11 +13,12 @@ import java.util.Set;
 
 /**
  * Decides which {@code Standby} instances run on a node. Each maintains the in-memory state of one
- * local replica of a state machine or journal topic that the node has initialized.
+ * local replica of a state machine or journal topic whose state machine type or journal the
+ * application has started on this node.
  *
- * <p>It passes on only the metadata changes that concern an instance, because the instance's
- * mailbox grows while an application handler blocks. It also tracks which instances have caught up
- * with their logs, so that the controller can prefer them as leaders.
+ * <p>This class passes on only the metadata changes that concern an instance, because the
+ * instance's mailbox grows while an application handler blocks. It also tracks which instances have
+ * caught up with their logs, so that the controller can prefer them as leaders.
  */
 public final class StandbySet {
   private static final long LOADED_NANOS = 3_000_000_000L;

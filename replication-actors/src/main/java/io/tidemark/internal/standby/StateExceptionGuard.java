@@ -8,13 +8,13 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * Wraps clients' commands and queries to a {@link ReplicatedState}, so that an exception fails only
- * the request that caused it.
+ * Wraps clients' commands and queries to the in-memory state of a state machine or journal
+ * partition ({@link ReplicatedState}), so that an exception fails only the request that caused it.
  *
  * <p>A command may throw after it has appended records, so the leader must drop its uncommitted
- * changes and start again, and clients retry their commands. This class remembers the failed
- * command and answers its retry with an error. Otherwise that command would restart the leader
- * again and again.
+ * changes and resume from the committed state, and clients retry their commands. This class
+ * remembers the failed command and answers its retry with an error. Otherwise that command would
+ * restart the leader again and again.
  */
 final class StateExceptionGuard {
   /** How many failed commands are remembered. A forgotten command merely throws once more. */

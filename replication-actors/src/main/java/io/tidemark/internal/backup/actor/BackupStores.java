@@ -16,8 +16,8 @@ import java.util.concurrent.Executor;
 
 /**
  * Opens and caches a node's connections to the object stores that contain backups. It also caches
- * the manifest of the backup that is being restored, which every replica on the node needs. This
- * class is thread-safe.
+ * the manifest (the metadata and offset ranges) of the backup that is being restored, which every
+ * replica on the node needs. This class is thread-safe.
  */
 public final class BackupStores implements BackupCatalogProvider, AutoCloseable {
 

@@ -1,14 +1,18 @@
 package io.tidemark.internal.backup.context;
 
 /**
- * When the controller takes backups, and how long they stay. All times are in ms.
+ * The settings that determine when the active controller backs up the cluster to the object store,
+ * and how long backups are kept. All times are in milliseconds.
  *
- * @param enabled whether this node has a store. Without one, it can still restore
- * @param overdueMs the last complete backup should not be older
- * @param holdMs how long a leader in a small cluster may pause its high watermark while a backup's
- *     end offsets are captured. The timeouts are multiples of this value
- * @param newClusterAddress the address of a node, with which an operator confirms that the cluster
- *     has moved to new addresses and is not a clone; empty for none
+ * @param enabled whether an object store for backups is configured on this node. A node without one
+ *     can still restore a backup
+ * @param overdueMs backups are reported as overdue when the last complete backup is older than this
+ * @param holdMs how long a partition leader in a small cluster may pause its high watermark, so
+ *     that the controller can capture the end offsets of all partitions at the same instant. The
+ *     timeouts of backup requests are derived from this value
+ * @param newClusterAddress the address of one of the nodes, or empty. An operator sets it to
+ *     confirm that the cluster has moved to new addresses, and was not started from copies of
+ *     another cluster's disks
  */
 public record BackupSettings(
     boolean enabled,

@@ -28,7 +28,8 @@ import java.util.function.Supplier;
  *
  * <p>It also drives the deletion of old backups, the merging of small objects and the search for
  * corrupt ones. None of this starts unless the cluster owns its folder in the object store ({@link
- * StoreFolderOwnership}).
+ * StoreFolderOwnership}), which keeps a cluster that was started from copied disks from overwriting
+ * the original's backups.
  */
 public final class ContinuousBackup {
 

@@ -27,14 +27,15 @@ import java.util.stream.Stream;
  * runs on the active controller. A cluster started from copied disks has the same ID as its
  * original, and the two would otherwise corrupt each other's backups.
  *
- * <p>The owner periodically commits a fencing token to its metadata log and then writes it to the
- * store. A cluster that finds a token there which its metadata does not know is fenced, and stops
- * uploading.
+ * <p>The owner periodically commits a fencing token, which carries an increasing number, to its
+ * metadata log and then writes it to the store. A cluster that finds a token there which its
+ * metadata does not know has lost the folder to another cluster, and stops uploading.
  *
- * <p>After a restart of all nodes, a cluster cannot know whether it is a clone. It therefore writes
- * a claim object and waits, because an owner that still runs answers with a new token. The original
- * may also just be down, so a cluster whose addresses have all changed additionally needs an
- * operator's confirmation in {@code tidemark.backup.new-cluster-address}.
+ * <p>After a restart of all nodes, a cluster cannot know whether it is the original or a copy. It
+ * therefore writes an object that announces its claim to the folder, and waits, because an owner
+ * that still runs answers with a new token. The original may also just be down, so a cluster whose
+ * addresses have all changed additionally needs an operator's confirmation in {@code
+ * tidemark.backup.new-cluster-address}.
  */
 public final class StoreFolderOwnership {
   /**

@@ -25,9 +25,11 @@ import java.util.function.Consumer;
  * topics get bookkeeping records as soon as nodes start, so their contents are read as well: there,
  * consumer offsets and the state of state machines or entities count as data.
  *
- * @param sealed whether all leaders must already reject writes. Then the result stays true
- * @param found receives a description of the data; null when there is none
- * @param retry gets the reason why the result is unknown
+ * @param sealed whether the check also requires that all leaders already reject writes, so that an
+ *     empty cluster is certain to stay empty
+ * @param found called with a description of the data that was found, or with null if the cluster is
+ *     empty
+ * @param retry called instead, with the reason, if the check was inconclusive and must be repeated
  */
 public record EmptyClusterCheck(
     MetadataImage image, boolean sealed, Consumer<String> found, Consumer<String> retry) {

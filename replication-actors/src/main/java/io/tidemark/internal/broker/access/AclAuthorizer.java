@@ -9,7 +9,12 @@ import io.tidemark.internal.security.SecuritySettings;
 import java.util.function.Supplier;
 
 /**
- * Applies the ACLs of the metadata to clients. The application and other nodes may do everything.
+ * Decides whether a caller may perform an operation, using the Kafka-style access control lists
+ * (ACLs) in the cluster's metadata. Only external clients are checked: the application that embeds
+ * this node, and the cluster's other nodes, may do everything.
+ *
+ * <p>The ACLs are skipped for super users and while authorization is disabled. Even then, a client
+ * may never perform an operation that is reserved for nodes, such as fetching as a follower.
  */
 public final class AclAuthorizer implements Authorizer {
   private final SecuritySettings settings;

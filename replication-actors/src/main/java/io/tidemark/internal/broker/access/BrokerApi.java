@@ -21,11 +21,13 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Access to a broker from within its process, for other protocols, management and tools. It
- * authorizes, counts and times each request once.
+ * The interface through which code in a node's own process, such as the listener for Kafka clients,
+ * management endpoints and tools, sends requests to the node's broker. Requests are authorized and
+ * recorded in the metrics here, so that each caller need not do that itself.
  *
- * <p>Any thread may call these methods, and they return immediately. A thread of the broker
- * delivers the answer, possibly before the method returns. The receiver must not block.
+ * <p>Any thread may call these methods, and they do not wait for the response. The response is
+ * passed to a callback, possibly before the method returns. Callbacks must not block, because they
+ * run on the broker's threads.
  */
 public interface BrokerApi {
 

@@ -7,10 +7,12 @@ import java.util.List;
 /**
  * The state of a broker, for monitoring.
  *
- * @param controller the active controller as far as the broker knows; −1 for none
- * @param voters empty until the broker has read metadata
- * @param replicas all that are assigned to the broker
- * @param notices its last log lines about itself and its replicas, oldest first
+ * @param controller the node ID of the active controller as far as this broker knows, or −1 for
+ *     none
+ * @param voters the voters of the controller quorum; empty until the broker has read the metadata
+ * @param replicas the status of each partition replica that is assigned to the broker
+ * @param notices the latest lines that the broker has logged about itself and its replicas, oldest
+ *     first
  * @param truncatedRecords how many records its replicas have discarded since the node started
  * @param maxFollowerLagMs the longest lag of a follower in the partitions that it leads
  */

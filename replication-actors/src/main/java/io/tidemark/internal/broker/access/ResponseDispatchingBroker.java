@@ -23,15 +23,15 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Wraps a {@link BrokerApi} so that response callbacks run on the thread of the network listener
- * that serves the client. Processing the response to a large request could otherwise delay
- * replicas, coordinators or heartbeats.
+ * Wraps a {@link BrokerApi}, the in-process interface for requests to the broker, so that response
+ * callbacks run on the thread of the network listener that serves the client. Processing the
+ * response to a large request could otherwise delay replicas, coordinators or heartbeats.
  *
  * <p>Produce and fetch responses stay on the replica's thread, because switching threads for each
  * partition would cost more than handling them. Responses from state machines and the journal also
  * stay on the thread that built them.
  *
- * @param thread runs a task on the port's thread
+ * @param thread runs a task on the network listener's thread
  */
 public record ResponseDispatchingBroker(Consumer<Runnable> thread, BrokerApi broker)
     implements BrokerApi {

@@ -62,8 +62,10 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * A node's broker as an actor. It converts messages to inputs of {@link BrokerCore} and executes
- * the effects. It also forwards messages for replicas and group coordinators.
+ * The actor that runs a node's broker, which registers with the controller, sends heartbeats, and
+ * starts and removes the node's partition replicas. {@link BrokerCore} makes these decisions
+ * without I/O. This actor passes its messages to that core and executes the returned effects. It
+ * also forwards requests to the node's replicas and consumer group coordinators.
  */
 public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
 

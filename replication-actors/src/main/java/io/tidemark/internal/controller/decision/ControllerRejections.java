@@ -4,7 +4,11 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.UnexpectedServerError;
 import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
 
-/** Creates the answer to a rejected request, which has changed nothing. */
+/**
+ * Creates the error responses with which the active controller rejects a request without changing
+ * the metadata, either because the request cannot be granted or because handling it threw an
+ * exception.
+ */
 public final class ControllerRejections {
   private ControllerRejections() {}
 

@@ -18,10 +18,11 @@ import java.util.function.Predicate;
  * replicas that have left the ISR but still have all committed records, so they can lead without
  * data loss.
  *
- * <p>Invariants of each result, if they held before: ISR and ELR are disjoint subsets of the
- * replicas. The ELR is empty when the ISR has at least min ISR members. A leader is in the ISR. All
- * members of ISR and ELR have all committed records: an ISR below min ISR commits nothing, so a
- * member that leaves it then is still complete.
+ * <p>Every change preserves the following invariants, in which min ISR is the topic's minimum
+ * number of in-sync replicas. ISR and ELR are disjoint subsets of the replicas. The ELR is empty
+ * when the ISR has at least min ISR members. A leader is in the ISR. All members of ISR and ELR
+ * have all committed records: an ISR below min ISR commits nothing, so a member that leaves it then
+ * lacks no committed record.
  */
 public final class PartitionLeaderElection {
   /**

@@ -9,9 +9,11 @@ import java.util.List;
  * A partition's replicas and the state of its reassignment (KIP-455). During a reassignment, the
  * old replicas stay in addition to the new ones. So no data is lost if it never completes.
  *
- * @param replicas the target replicas in their order, followed by the replicas to remove
- * @param adding the target replicas that are new
- * @param pinned whether an operator chose the replicas
+ * @param replicas the broker IDs of the replicas that the partition should end up with, followed by
+ *     those of the replicas to remove
+ * @param adding the broker IDs of the replicas that the reassignment adds
+ * @param pinned whether an operator chose the replicas, in which case automatic balancing does not
+ *     move them
  */
 public record ReplicaAssignment(
     List<Integer> replicas, List<Integer> adding, List<Integer> removing, boolean pinned) {

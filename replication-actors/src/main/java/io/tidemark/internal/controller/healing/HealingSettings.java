@@ -6,13 +6,15 @@ import java.time.Duration;
  * The delays after which the active controller replaces failed nodes and rebalances replicas
  * without an operator.
  *
- * @param replaceDownNodeAfter other nodes take the replicas and the vote of a node that is down for
- *     this long
- * @param rebalanceDelay moves for balance begin when the nodes have not changed for this long
- * @param seenInterval how often the controller records how far each directory has come. A copy of a
- *     directory is noticed if it is about three intervals old
- * @param forgetAfter a node without storage that has failed stays registered for this long. Other
- *     nodes need its registration to revoke its lease, and to take over its entities
+ * @param replaceDownNodeAfter how long a node may be down before other nodes take over its replicas
+ *     and its place as a voter of the controller quorum
+ * @param rebalanceDelay how long the set of nodes must be unchanged before replicas are moved to
+ *     even out the load
+ * @param seenInterval how often the controller records how much of the metadata log each node has
+ *     stored. A node that later starts from an outdated copy of its disk is detected by its shorter
+ *     log, if the copy is at least about three intervals old
+ * @param forgetAfter how long a failed node that has no persistent disk stays registered. Other
+ *     nodes need the registration to revoke the failed node's lease and take over its entities
  */
 public record HealingSettings(
     Duration replaceDownNodeAfter,

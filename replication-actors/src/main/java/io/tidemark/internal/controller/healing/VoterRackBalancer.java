@@ -19,8 +19,9 @@ import java.util.function.IntPredicate;
  * replicas are spread. This class only records a voter's successor in the metadata. {@link
  * VoterHealing} then adds the successor and removes the old voter.
  *
- * <p>Invariant: a vote moves only while all voters work, and only to a rack with at least two fewer
- * voters. So moves never compete with a repair, and they come to an end.
+ * <p>Invariant: a voter is replaced only while all voters work, and only by a node in a rack with
+ * at least two fewer voters. Balancing therefore never competes with the replacement of a failed
+ * voter, and cannot go on forever.
  */
 final class VoterRackBalancer {
   private record Move(RegisteredBroker voter, RegisteredBroker successor) {}

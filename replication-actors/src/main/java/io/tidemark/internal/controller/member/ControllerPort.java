@@ -13,9 +13,10 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * Gives {@code ControllerReplicaCore} access to the clock, the metadata log on disk and the rest of
- * the node. The controller and its Raft quorum perform no I/O themselves, so that either an actor
- * or the deterministic simulator can run them by implementing this interface. No method blocks.
+ * Gives {@code ControllerReplicaCore}, which runs a node's part of the controller quorum, access to
+ * the clock, the metadata log on disk and the rest of the node. The controller and its Raft quorum
+ * perform no I/O themselves, so that either an actor or the deterministic simulator can run them by
+ * implementing this interface. No method blocks.
  */
 public interface ControllerPort {
 

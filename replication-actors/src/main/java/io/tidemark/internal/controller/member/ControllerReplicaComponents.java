@@ -7,9 +7,9 @@ import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.replica.PendingRequests;
 
 /**
- * The dependencies of a {@code ControllerReplicaCore}: the Raft and controller logic that it
- * connects, and its interfaces to disk and network. The production actor and the simulator each
- * assemble their own.
+ * The dependencies of a {@code ControllerReplicaCore}, which runs a node's part of the controller
+ * quorum: the Raft and controller logic that it connects, and its interfaces to disk and network.
+ * The production actor and the simulator each assemble their own.
  */
 public record ControllerReplicaComponents(
     QuorumMember member,

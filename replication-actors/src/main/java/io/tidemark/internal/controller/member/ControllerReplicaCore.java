@@ -35,8 +35,8 @@ import java.util.function.Consumer;
  * controller, passes requests and timer ticks to it, and hands the resulting records to Raft for
  * replication.
  *
- * <p>All I/O goes through {@link ControllerPort}. The simulator extends this class to observe its
- * steps and to inject bugs.
+ * <p>All I/O goes through the {@link ControllerPort} interface. The simulator extends this class to
+ * observe its decisions and to inject bugs.
  *
  * <p>Invariant: the controller becomes active only after all records of earlier leaders are
  * applied.

@@ -23,8 +23,9 @@ import java.util.regex.Pattern;
  * process is a new incarnation, which must register and gets a new broker epoch.
  *
  * <p>A restarted broker may have lost records, so it never continues to lead in an old leader
- * epoch. If it may have lost acknowledged records, it also stops being an eligible leader replica
- * (KIP-966). These changes are in the same atomic batch as the registration.
+ * epoch. If it may have lost acknowledged records, it also stops being an eligible leader replica,
+ * that is, one that may be elected although it has left the ISR (KIP-966). These changes are in the
+ * same atomic batch as the registration.
  */
 public final class BrokerRegistration {
   public static final int MAX_BROKERS = 1_000;

@@ -9,9 +9,11 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.NoOperation;
 
 /**
- * Confirms that a partition has never reached the leader epoch of a reader's position, so that the
- * reader may give that position up. The partition's leader cannot decide this, because a network
- * partition can hide an unclean election from it.
+ * Confirms, on the active controller, that a consumer's saved position comes from another cluster.
+ * A position consists of an offset and a leader epoch. If the partition has never reached that
+ * epoch, the position cannot refer to this log, and the consumer may discard it. The partition's
+ * leader cannot decide this, because a network partition may hide from it that a newer leader was
+ * elected.
  *
  * <p>Invariant: a confirmation is sent only after the quorum has committed a record that was
  * written after the request. A deposed controller, which may have missed elections, cannot do that.

@@ -9,8 +9,9 @@ import java.util.Map;
  * cluster, and the reasons why others must wait. The controller starts the moves, and operators see
  * the reasons in the cluster's status.
  *
- * @param moves those that may start now, the most urgent first
- * @param running how many partitions are moving, also at an operator's request
+ * @param moves the reassignments that may start now, the most urgent first
+ * @param running how many partitions are being reassigned, including those that an operator
+ *     requested
  * @param waiting how many moves cannot start or finish, by reason
  */
 public record ReassignmentPlan(List<Move> moves, int running, Map<Obstacle, Integer> waiting) {

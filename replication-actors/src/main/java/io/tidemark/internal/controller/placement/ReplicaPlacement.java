@@ -12,12 +12,14 @@ import java.util.stream.IntStream;
 
 /**
  * Chooses the brokers for a new topic's partitions, like Kafka's rack-aware assignment (KIP-36).
- * Brokers form a ring that alternates between racks, and leaders are placed around it. The other
- * replicas of a partition follow at a distance that grows with each round. So the followers of one
- * broker's leaders are distributed too.
+ * Brokers form a ring that alternates between racks, and leaders are placed around it. A
+ * partition's followers are placed further along the ring, at a distance that grows each time the
+ * leaders have gone all the way around. When a broker fails, its leaderships are therefore spread
+ * over several other brokers.
  *
- * <p>Brokers that cannot lead now are used only if there are too few others. They still become
- * preferred leaders of their share. Otherwise the first node would lead everything permanently when
+ * <p>Brokers that cannot lead now, for example because they are fenced, are used only if there are
+ * too few others. In that case, they still become the preferred leaders (first replicas) of an
+ * equal share of the partitions. Otherwise the first node would lead everything permanently when
  * topics are created while other nodes start.
  */
 public final class ReplicaPlacement {

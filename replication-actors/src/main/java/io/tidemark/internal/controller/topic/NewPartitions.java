@@ -26,7 +26,8 @@ import java.util.UUID;
  * enforces the limits on partition counts, and chooses brokers for the replicas unless the request
  * assigns them.
  *
- * @param assignment the replicas of each one; empty to choose them here
+ * @param assignment the broker IDs of each new partition's replicas, or an empty list to let this
+ *     class choose them
  */
 public record NewPartitions(
     String topic, int count, int replicationFactor, List<List<Integer>> assignment) {

@@ -11,7 +11,7 @@ import io.tidemark.internal.protocol.metadata.StoreOwnership;
 /**
  * A valid request to delete a topic or a state machine type, which the controller defers until a
  * backup contains the topic's last records. This keeps an accidental deletion recoverable. {@code
- * BackupBeforeTopicDeletion} takes that backup and then runs the decision.
+ * BackupBeforeTopicDeletion} takes that backup and then has the controller carry out the deletion.
  */
 public record TopicDeletion(TopicImage topic, MetadataDecision decision) {
 

@@ -8,8 +8,9 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import java.util.List;
 
 /**
- * Warns about the first topic that keeps its records forever only because that is the default. Such
- * topics fill up the disks.
+ * Makes the controller log a warning when a topic is created that has neither a retention limit nor
+ * compaction, because such a topic eventually fills the disks. A topic that explicitly asks for
+ * unlimited retention causes no warning, and only the first affected topic is reported.
  */
 public final class UnlimitedRetentionWarning {
   private boolean warned;

@@ -25,10 +25,12 @@ import java.util.function.Consumer;
  *
  * <p>When the membership changes, all members must join again (PREPARING_REBALANCE). One of them,
  * the group leader, then computes the assignments (COMPLETING_REBALANCE), which the coordinator
- * distributes as opaque bytes (STABLE). If the group also has members of other protocols, which the
- * group leader cannot see, the coordinator computes the assignments instead.
+ * distributes as opaque bytes (STABLE). If the group also has members that use Tidemark's native
+ * client or Kafka's newer protocol (KIP-848), which the group leader cannot see, the coordinator
+ * computes the assignments instead.
  *
- * <p>Invariant: a generation is in the log before a member learns of it, and has one assignment.
+ * <p>Invariant: each generation (the numbered result of one rebalance) is stored in the
+ * coordinator's log before a member learns of it, and has only one assignment.
  */
 final class ClassicGroup {
   private static final Failed UNKNOWN =

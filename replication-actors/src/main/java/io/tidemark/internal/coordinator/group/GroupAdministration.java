@@ -20,7 +20,11 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
-/** Describes and deletes groups for operators. */
+/**
+ * Handles administrative requests at a consumer group coordinator: describing a group, deleting it,
+ * and deleting its committed offsets. It refuses to delete a group that still has members, or the
+ * offsets of a topic to which members still subscribe.
+ */
 final class GroupAdministration {
   private final int epoch;
   private final GroupRegistry groups;

@@ -13,7 +13,11 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 
-/** Lists groups in pages, so that heartbeats do not wait behind a long listing. */
+/**
+ * Builds a group coordinator's response to a request to list its consumer groups, with their
+ * members and committed offsets. The list is returned in pages, because the same actor handles the
+ * consumers' heartbeats, which would otherwise wait behind a long listing.
+ */
 final class GroupListing {
   /** A page ends after the group with which it reaches so many groups, members and offsets. */
   static final int PAGE_ENTRIES = 1_000;

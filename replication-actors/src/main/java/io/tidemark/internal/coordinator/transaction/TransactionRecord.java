@@ -12,8 +12,10 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The records of the internal topic of transactions. Each one replaces earlier ones about the same
- * id.
+ * A record that the transaction coordinator writes to its internal topic, so that its successor can
+ * rebuild the state of Kafka-style transactions after a failover. A record about a transactional ID
+ * either contains the ID's whole state or says that the ID has expired, so it replaces all earlier
+ * records about that ID.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({

@@ -8,11 +8,13 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * The commit rule of the quorum: a record is committed when a majority of the voters has flushed
- * it. The leader's disk counts as one.
+ * Decides, on the controller quorum's leader, which records of the metadata log are committed:
+ * those that a majority of the voters has flushed to disk. The leader counts towards that majority
+ * only for records that it has flushed itself.
  *
- * <p>Invariant: records count as committed only together with a record of the leader's own epoch. A
- * majority that has only records of older epochs can still be overruled (Raft §5.4.2, figure 8).
+ * <p>Invariant: records count as committed only together with a record of the leader's own epoch.
+ * Until then, a later leader could overwrite records of older epochs even though a majority has
+ * them (Raft §5.4.2, figure 8).
  */
 public final class MajorityCommitRule implements CommitRule {
   private final int self;

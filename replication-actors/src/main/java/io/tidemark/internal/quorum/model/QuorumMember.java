@@ -7,13 +7,14 @@ import java.util.UUID;
  * This node's identity in the controller quorum, and the settings with which it finds the other
  * members at startup.
  *
- * @param self its broker ID
+ * @param self this node's broker ID
  * @param directoryId ID of its data directory; a new directory has a new ID (KIP-853)
- * @param address the address at which other members reach it; it must be the same as in their voter
- *     addresses
+ * @param address the address at which other members reach this node. For a voter, it must match the
+ *     entry in their {@code voterAddresses}
  * @param voterAddresses addresses of the voters that form the quorum; this member asks them for the
  *     current voters and the leader
- * @param bootstrap how the first voters form the quorum
+ * @param bootstrap whether a new cluster's quorum forms automatically once all configured voters
+ *     run, or on an operator's command
  */
 public record QuorumMember(
     int self, UUID directoryId, String address, List<String> voterAddresses, Bootstrap bootstrap) {

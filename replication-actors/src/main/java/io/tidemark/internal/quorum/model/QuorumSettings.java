@@ -3,21 +3,24 @@ package io.tidemark.internal.quorum.model;
 import io.tidemark.internal.replication.ReplicaSettings;
 
 /**
- * Settings for elections and replication in the quorum. A dead leader is replaced within about 1.5
- * fetch timeouts. With shorter timeouts, an overloaded host looks dead, and only the pre-votes
- * prevent an election.
+ * Settings for elections and replication in the controller quorum. A dead leader is replaced within
+ * about 1.5 fetch timeouts. With shorter timeouts, an overloaded host looks dead, and only Raft's
+ * pre-vote, in which a voter first asks whether the others would elect it, prevents a needless
+ * election.
  *
  * @param electionTimeoutMs an election starts after a random time between this timeout and twice
  *     its value, in ms
  * @param fetchTimeoutMs a follower suspects a leader after this time without an answer to its
  *     fetches; a leader resigns after 1.5 times this time without fetches from a majority, in ms
- * @param requestTimeoutMs time for an answer in addition to the fetch's wait, in ms
+ * @param requestTimeoutMs how long to wait for a response, in addition to the time that a fetch may
+ *     wait at the leader, in ms
  * @param fetchMaxWaitMs how long a fetch without new records waits at the leader, in ms; must be
  *     well below the fetch timeout
  * @param retryBackoffMs pause after a failed fetch, in ms
- * @param helloIntervalMs interval between repeated Hello requests, in ms
+ * @param helloIntervalMs interval between the Hello requests with which a node asks the others for
+ *     the current voters and leader, in ms
  * @param fetchMaxBytes maximum size of a fetch, in bytes
- * @param snapshotIntervalBytes size of the records between two snapshots, in bytes
+ * @param snapshotIntervalBytes how many bytes the metadata log grows between two snapshots
  * @param singleNodeBootstrapDelayMs how long a node with an empty directory that is the only
  *     configured voter waits to be contacted by an existing cluster before it forms a new one, in
  *     ms

@@ -2,7 +2,11 @@ package io.tidemark.internal.quorum.model;
 
 import io.tidemark.internal.log.Voter;
 
-/** A change of the quorum's voters, one at a time (KIP-853). */
+/**
+ * A request to the controller quorum's leader to add or remove one voter (KIP-853). Voters change
+ * one at a time, so that any majority of the old voters overlaps with any majority of the new
+ * voters.
+ */
 public sealed interface VoterChange {
 
   /** Makes an observer a voter, after it has caught up. */

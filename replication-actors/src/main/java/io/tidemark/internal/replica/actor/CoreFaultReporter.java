@@ -4,9 +4,10 @@ import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.internal.supervision.BackgroundFailures;
 
 /**
- * Reports unexpected exceptions that the controller, a coordinator or a replicated state has caught
- * and recovered from. They indicate bugs that would otherwise go unnoticed, so they appear in the
- * cluster's status and, at most once every ten seconds, in the log.
+ * Reports unexpected exceptions that the controller, a consumer group or transaction coordinator,
+ * or the code that runs a state machine or journal partition has caught and recovered from. They
+ * indicate bugs that would otherwise go unnoticed, so they appear in the cluster's status and, at
+ * most once every ten seconds, in the log.
  */
 public final class CoreFaultReporter {
   /** So that a client cannot fill the log by repeating a request. */

@@ -10,7 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Describes a replica whose log is recovered, for clients, the controller and the dashboard. */
+/**
+ * Builds a running replica's response when a client, the controller or the dashboard asks for its
+ * state. The response contains the replica's offsets, leader epochs and recent truncations and, on
+ * a leader, the progress of each follower. The replica must have finished loading its log from
+ * disk.
+ */
 final class ReplicaDescriber {
   /** A log can have any number of epochs, but the answer has to fit into one message. */
   private static final int MAX_EPOCHS = 32;

@@ -12,8 +12,9 @@ import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.replication.throttle.TokenBucket;
 
 /**
- * Adds locks to a {@link ReplicationThrottle}, because the replicas of a node run on several
- * threads.
+ * Provides a thread-safe {@link ReplicationThrottle}, the set of node-wide limits on background
+ * work such as followers catching up and log compaction. The limiters have no locks of their own,
+ * but all replica actors of a node share them and run on different threads.
  */
 public final class ThreadSafeThrottle {
   private ThreadSafeThrottle() {}

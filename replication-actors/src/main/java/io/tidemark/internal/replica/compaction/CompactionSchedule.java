@@ -15,8 +15,8 @@ import io.tidemark.internal.replica.model.ReplicaInput;
  * <p>A compaction pass first scans for dead records, which newer ones have replaced (mark), and may
  * then rewrite the log without them (sweep). This class remembers the last scan, so that a log
  * without dead records is not read again and again. The scan is also stored in the log, for the
- * time after a restart. A log is rewritten either to free space or to keep its {@link
- * ErasureDeadline}.
+ * time after a restart. A log is rewritten either to free space or to remove deleted data from the
+ * disk within {@code max.compaction.lag.ms} ({@link ErasureDeadline}).
  *
  * <p>All times are in milliseconds. {@code now} is monotonic, and {@code wallClockMs} is Unix time.
  */

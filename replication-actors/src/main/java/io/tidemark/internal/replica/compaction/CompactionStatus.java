@@ -1,7 +1,8 @@
 package io.tidemark.internal.replica.compaction;
 
 /**
- * The compaction of one replica, for monitoring. The counts begin when the replica starts.
+ * Monitoring data about log compaction on one replica. A pass is one run of compaction over the
+ * log. The counters start at zero when the replica starts.
  *
  * @param failure why the last pass failed; null if it did not
  * @param overdueMs for how long a pass has been overdue; 0 if none is
@@ -9,9 +10,10 @@ package io.tidemark.internal.replica.compaction;
  * @param passes number of passes that ended without a failure, including those that found nothing
  *     to remove
  * @param freedBytes by how much these passes have reduced the log
- * @param cleanedBytes size of the log's cleaned part
- * @param logBytes size of all its records at the last check
- * @param deadBytes size of the replaced records that the last pass has found, and not removed
+ * @param cleanedBytes size of the part of the log that has already been compacted
+ * @param logBytes size of the whole log when the replica last checked whether a pass is due
+ * @param deadBytes size of the records that the last pass found to be superseded by newer records,
+ *     but did not remove
  */
 public record CompactionStatus(
     String failure,

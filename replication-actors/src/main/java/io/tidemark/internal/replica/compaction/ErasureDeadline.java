@@ -9,16 +9,17 @@ import io.tidemark.internal.log.compaction.CleanerProgress.Marked;
 import io.tidemark.internal.log.compaction.CompactionSettings;
 
 /**
- * Decides when a replica must compact its log to keep {@code max.compaction.lag.ms}, the time
- * within which deleted and overwritten data leaves the disk.
+ * Decides when a replica must compact its log to comply with {@code max.compaction.lag.ms}, the
+ * time within which deleted and overwritten data leaves the disk.
  *
  * <p>Erasing even one value rewrites the whole log, so deletions are collected for three quarters
  * of the time between the minimum and the maximum lag. The last quarter is a reserve for waiting
- * for an absent replica, for the pass itself, and for a second pass if the first one was
- * incomplete.
+ * for an out-of-sync replica, for the compaction run itself, and for a second run if the first one
+ * was incomplete.
  *
- * <p>Invariant: the deadline follows from the log's stored {@link ErasureProgress}, and a pass
- * moves it only past deletions that it has carried out. A restart therefore does not change it.
+ * <p>Invariant: the deadline is computed from {@link ErasureProgress}, which is stored in the log
+ * and advances only when deleted data has actually been erased. A restart therefore does not
+ * postpone the deadline.
  */
 record ErasureDeadline(CompactionSettings settings) {
   private static final long DAY_MS = 86_400_000;

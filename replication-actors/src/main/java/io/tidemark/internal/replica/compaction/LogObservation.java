@@ -4,9 +4,11 @@ import io.tidemark.internal.log.CompactionHistory;
 import io.tidemark.internal.log.LogState;
 
 /**
- * A replica's log at one moment, from which compaction is scheduled.
+ * The state of a replica's log together with the current time. These are the inputs from which the
+ * replica decides whether log compaction is due.
  *
- * @param cleanable records below this offset may replace others
+ * @param cleanable the offset up to which the log may be compacted. Records from this offset on are
+ *     neither removed nor cause the removal of older records
  * @param now the monotonic time in ms
  * @param wallClockMs the time that the nodes agree on, in ms since the epoch; 0 while it is unknown
  */

@@ -9,7 +9,8 @@ import io.tidemark.internal.replication.ReplicaSettings;
  * the records as they were written, so compaction normally stays below that offset. Followers
  * observe the limit too, because they may have to continue the uploads after a failover.
  *
- * @param uploadIntervalMs 0 on a follower, which cannot begin an upload
+ * @param uploadIntervalMs the time between the leader's uploads, which bounds how long an urgent
+ *     compaction waits for the next upload; 0 on a follower, which does not upload
  */
 public record UploadCompactionLimit(
     Archived archived, long uploadIntervalMs, boolean isUploadingBase) {

@@ -26,7 +26,8 @@ import java.util.List;
  * <p>Invariants: only committed records are deleted. A deletion is confirmed only when all in-sync
  * replicas have applied it, so that the records cannot reappear after a failover. If there is an
  * object store, the log start passes records that are not uploaded only when the disk is nearly
- * full. The local start never does, and is always an offset at which an uploaded object can end.
+ * full. The local start offset never passes such records, and always lies on a possible boundary
+ * between two uploaded objects.
  */
 public final class LogStartOffsetTracker {
   private static final int MAX_WAITING = 1_000;

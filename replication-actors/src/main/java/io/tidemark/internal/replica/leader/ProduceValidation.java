@@ -9,11 +9,13 @@ import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import java.nio.ByteBuffer;
 
 /**
- * The result of checking a produce request's bytes against its topic's rules. It needs no state of
- * the log, so any thread can do it.
+ * The result of checking that a produce request contains exactly one well-formed record batch that
+ * meets the topic's rules, such as its size limit. The check does not depend on the log, so it can
+ * run on a network thread instead of delaying the replica's actor.
  *
- * @param batch the one to append; null when the request is refused
- * @param decompressedBytes the size of its records; after a refusal, the most that was read
+ * @param batch the record batch to append; null if the request is rejected
+ * @param decompressedBytes the uncompressed size of the batch's records. For a rejected request, it
+ *     is an upper bound on the bytes that were decompressed
  */
 public record ProduceValidation(
     RecordBatch batch, ErrorCode error, String reason, int decompressedBytes) {

@@ -5,13 +5,15 @@ import io.tidemark.internal.replication.ReplicaEffect;
 import java.util.List;
 
 /**
- * Describes the disk read that a request needs, so that {@link DiskReadQueue} can tell which
- * requests can share one.
+ * Describes a read from a replica's log files that a request, such as a fetch, needs. {@link
+ * DiskReadQueue} compares these descriptions so that identical requests, typically retries, share
+ * one read instead of adding load to a slow disk.
  *
  * <p>The log may have grown by the time a request is retried, so the end of the log is not part of
  * the key. A truncation or a compaction pass changes existing records, and therefore also the key.
  *
- * @param key equal for reads that differ only in their limit
+ * @param key identifies what is read, for example a fetch's start offset and maximum size. Only
+ *     reads with equal keys can be shared
  * @param limit the read may return only records below this offset
  * @param maxWaitMs the time after which the sender has either repeated its request or given up
  */

@@ -8,15 +8,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Decides when the reads that requests need may use the disk.
+ * Queues the disk reads with which a node's replicas serve fetches and similar requests, and limits
+ * how many run at the same time.
  *
  * <p>When a disk is overloaded, requests time out and are retried. If every retry queued another
  * read, the disk would soon work only for callers that have given up. A repeated request therefore
  * joins the read that is already queued or running, the number of waiting requests is bounded, and
  * a read is dropped if nobody waits for it any more when its turn comes.
  *
- * <p>Invariant: each accepted request is returned exactly once, by {@link #finish}. This class is
- * not thread-safe, and its times are monotonic nanoseconds.
+ * <p>Invariant: each accepted request is handed back to the caller exactly once, as served or as
+ * dropped, when the caller reports the end of a read with {@link #finish}. This class is not
+ * thread-safe, and its times are monotonic nanoseconds.
  *
  * @param <R> the caller's representation of a request
  */

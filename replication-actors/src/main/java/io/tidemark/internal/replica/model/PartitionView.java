@@ -10,9 +10,10 @@ import java.util.Map;
  * replicas, the topic's settings, and the status of the other replicas' brokers. The local broker
  * sends a new view whenever any of this changes, and the replica derives its role from it.
  *
- * @param brokerEpoch this broker's incarnation
+ * @param brokerEpoch the number that identifies this broker's current registration with the
+ *     controller
  * @param rack this broker's rack; empty when unknown
- * @param peers all other brokers in the assignment, by ID
+ * @param peers the other brokers that have a replica of the partition, by broker ID
  */
 public record PartitionView(
     PartitionId partition,

@@ -3,7 +3,11 @@ package io.tidemark.internal.replica.model;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.wire.BrokerMessage;
 
-/** Messages from a replica to its own broker. */
+/**
+ * A message with which a partition replica's actor tells the broker actor on the same node that it
+ * has started, stopped, received new metadata, or found a problem with its log or disk. The broker
+ * needs these reports to restart and repair replicas, and to know when a log can be deleted.
+ */
 public sealed interface ReplicaNotice extends BrokerMessage.Local {
   /**
    * Tells the broker that this replica's log failed and the replica has stopped.

@@ -12,9 +12,11 @@ import io.tidemark.internal.metadata.TimestampRules;
  * @param retentionBytes minimum size of the records that each partition keeps; {@link #UNLIMITED}
  *     keeps all
  * @param retentionMs minimum time for which a record is kept; {@link #UNLIMITED} keeps it forever
- * @param internal whether only the brokers' coordinators can write to the topic
- * @param compaction null if the topic is not compacted
- * @param tiering null if the topic is not tiered
+ * @param internal whether Tidemark keeps its own state, such as consumer groups, in the topic, so
+ *     that clients may not produce to it
+ * @param compaction the settings for log compaction; null if the topic is not compacted
+ * @param tiering the settings for moving old records to the object store; null if the topic does
+ *     not use tiered storage
  */
 public record ReplicaTopicConfig(
     int minInsyncReplicas,

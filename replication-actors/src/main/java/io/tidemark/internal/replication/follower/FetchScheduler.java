@@ -20,12 +20,12 @@ import io.tidemark.internal.retry.RetryState;
  *
  * <p>A busy follower fetches again at once, but a node with thousands of partitions cannot afford
  * that for all of them. An idle follower therefore lets the leader hold its fetch for longer, or
- * <em>parks</em> it, which means that the fetch waits for {@link FetchRequest#PARKED_WAIT_MS}. A
- * follower outside the ISR waits for its {@link CatchUpThrottle}, and a failed request is repeated
- * after a backoff.
+ * <em>parks</em> it, which means that the fetch may wait at the leader for minutes ({@link
+ * FetchRequest#PARKED_WAIT_MS}) unless records arrive. A follower outside the ISR is rate-limited
+ * by {@link CatchUpThrottle}, and a failed request is repeated after a backoff.
  *
- * <p>Invariant: at most one request is outstanding. While the log is being written, that can only
- * be a fetch of the records after the append in flight.
+ * <p>Invariant: at most one request is outstanding. While the follower is writing to its log, that
+ * request can only be a fetch for the records that follow those being appended.
  */
 final class FetchScheduler {
   /** What the follower is waiting for. */

@@ -12,7 +12,12 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Validates what a follower has fetched, and calculates where a diverged log is truncated. */
+/**
+ * The stateless checks with which a follower keeps a corrupt fetch response out of its log: batches
+ * must be intact, continue at the log's end offset, and have plausible leader epochs. This class
+ * also calculates the offset at which a follower truncates a log that has diverged from its
+ * leader's.
+ */
 public final class FollowerLogRules {
   private FollowerLogRules() {}
 

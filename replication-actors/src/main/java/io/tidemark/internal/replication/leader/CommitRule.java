@@ -3,8 +3,9 @@ package io.tidemark.internal.replication.leader;
 import java.util.Map;
 
 /**
- * Decides when a record is committed. A partition needs all in-sync replicas, and the controller
- * quorum a majority.
+ * Tells a leader which records are committed, given how far each replica has stored the log. A
+ * partition needs all in-sync replicas to have a record, whereas the controller quorum needs a
+ * majority of its voters. This interface lets both share the rest of the replication code.
  */
 public interface CommitRule {
   /** The committed offset is currently unknown. */

@@ -5,18 +5,20 @@ import java.util.function.IntFunction;
 import java.util.function.LongFunction;
 
 /**
- * Limits the resources that out-of-sync replicas use on a node (KIP-73), so that enough remains for
- * in-sync replicas and clients. All replicas of a node share one object.
+ * Bundles a node's limits on background work, mainly on out-of-sync replicas that are catching up
+ * (KIP-73), so that enough disk and network capacity remains for in-sync replicas and clients. All
+ * replicas of a node share these limits.
  *
- * @param toFollowers limits data that the node's leaders send
- * @param fromLeaders limits data that the node's followers receive
+ * @param toFollowers limits the bytes per second that the node's leaders send to out-of-sync
+ *     followers
+ * @param fromLeaders limits the bytes per second that the node's out-of-sync followers receive
  * @param turns limits how many followers that are far behind fetch at the same time
- * @param nearTurns the same limit for followers that lack only a little
- * @param restores the same limit for replicas that read a backup. A store that hangs must not take
- *     the followers' turns
- * @param cleaning limits the cleaning passes
- * @param moves limits data that the new replicas of moving partitions receive, as a part of {@code
- *     fromLeaders}
+ * @param nearTurns limits how many followers that are only slightly behind fetch at the same time
+ * @param restores limits how many replicas download a backup at the same time. The limit is
+ *     separate so that a hanging object store cannot keep followers from catching up
+ * @param cleaning lets only one replica at a time compact its log
+ * @param moves limits the bytes per second for replicas that a partition reassignment is adding.
+ *     These bytes also count towards {@code fromLeaders}
  * @param retries limits how often followers repeat their requests
  */
 public record ReplicationThrottle(

@@ -1,9 +1,9 @@
 package io.tidemark.internal.replication.throttle;
 
 /**
- * Limits the number of bytes per second. It allows a burst of one second's worth. Bytes are counted
- * after they are sent, so the balance can be negative; everything then waits until it is positive
- * again.
+ * Limits the bytes per second of throttled replication traffic, such as that of followers which are
+ * catching up. It allows a burst of one second's worth. Bytes are counted after they are sent, so
+ * the balance can be negative; further throttled transfers then wait until it is positive again.
  *
  * <p>All replicas of a node share one object. Callers pass the time of a common monotonic clock.
  * Not thread-safe: for actors, {@code replica.actor.ThreadSafeThrottle} adds the lock.

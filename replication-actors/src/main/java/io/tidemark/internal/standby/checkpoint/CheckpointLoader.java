@@ -16,12 +16,15 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Reads a replica's checkpoint at a start, and checks that it was built from the records that the
- * log has now. The log may have lost its end, or have been replaced, since the checkpoint was
- * written.
+ * Loads the checkpoint of a state machine or journal partition when its replica starts. A
+ * checkpoint is a saved copy of the in-memory indexes that the replica has built from its log, so
+ * that only the later records need to be replayed. The log may have been truncated or replaced
+ * since then, so this class checks that the checkpoint still matches the log. If it does not, the
+ * replica replays the whole log.
  *
  * <p>Two logs of a partition that have the same leader epoch at an offset have the same history up
- * to that offset. It is therefore enough to read the last batch that the checkpoint covers.
+ * to that offset. It is therefore enough to compare the leader epoch of the last batch that the
+ * checkpoint covers.
  */
 public final class CheckpointLoader {
   /** Without enough replicas, the high watermark may stay low. Local reads must still work then. */

@@ -12,14 +12,19 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Decides when a replica writes or deletes its checkpoint. It writes one when the log has grown
- * enough, when the node stops gracefully, and when compaction has passed the stored checkpoint.
+ * Decides when a replica of a state machine or journal partition writes or deletes its checkpoint.
+ * A checkpoint is a saved copy of the in-memory indexes that the replica has built from its log, so
+ * that a restart need not replay the whole log. A new checkpoint is written when the log has grown
+ * enough, when the node stops gracefully, and when the log has been compacted beyond the stored
+ * checkpoint's offset.
  *
- * <p>The last rule has two reasons. A checkpoint contains replies and the IDs in lists, which must
- * not outlive their records. And the next compaction may remove tombstones that the old checkpoint
- * has not seen, which would make it useless.
+ * <p>The last rule has two reasons. A checkpoint contains application data, such as replies to
+ * commands and the IDs of entities, which must not stay on disk after compaction has erased it from
+ * the log. And the next compaction may remove tombstones that the old checkpoint has not seen,
+ * which would make that checkpoint unusable. If it cannot be replaced within 30 seconds, it is
+ * deleted.
  *
- * <p>Invariant: at most one write or deletion runs, so an older one never overtakes a newer one.
+ * <p>Invariant: at most one write or deletion runs at a time, so they take effect in order.
  */
 public final class CheckpointScheduler {
   /** A checkpoint that compaction has passed is deleted if it cannot be replaced in this time. */

@@ -11,8 +11,10 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The records of the groups' internal topic. Applying them in order gives a coordinator's state.
- * Each record replaces earlier ones about the same object.
+ * A change to a consumer group, such as new members or committed offsets, as the group coordinator
+ * stores it in an internal topic. After a failover, the new coordinator rebuilds its groups by
+ * applying these records in order. A later value, for example a group's offset for one partition,
+ * replaces the earlier value.
  */
 public sealed interface GroupRecord extends CoordinatorRecord {
 

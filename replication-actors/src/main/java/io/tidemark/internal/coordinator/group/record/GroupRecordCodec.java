@@ -12,9 +12,14 @@ import io.tidemark.internal.protocol.group.ConsumerMembership;
 import java.util.Map;
 
 /**
- * Encodes a {@link GroupRecord}: a version byte, then CBOR. The names of record types are fixed
- * here, so that a class can be renamed and old logs stay readable. Partitions, offsets and Kafka's
- * members are arrays without field names, because there are many.
+ * Serializes and deserializes the records in which a group coordinator stores the members and
+ * offsets of its consumer groups ({@link GroupRecord}). The format is a version byte followed by
+ * CBOR, a binary equivalent of JSON.
+ *
+ * <p>Each record type is stored under a name that is fixed here, so that old logs stay readable
+ * when a Java class is renamed. To save space, structures that occur many times in a record are
+ * written as arrays without field names: partition IDs, committed offsets, and the details of group
+ * members that use a Kafka client.
  */
 public final class GroupRecordCodec {
   private static final CborCodec<GroupRecord> CODEC =
