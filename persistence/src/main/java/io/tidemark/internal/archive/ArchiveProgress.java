@@ -19,8 +19,9 @@ import java.util.List;
  * <p>It tracks both the continuous upload of new records and, for a compacted log, the upload of a
  * base, which is a full copy of the compacted records in several parts.
  *
- * @param offset the archived offset: objects have all records from the first offset on the local
- *     disk up to this one
+ * @param cover the uploaded objects that belong to this log
+ * @param offset the end of the uploaded records: the store has every record from the start of the
+ *     local log up to this offset
  * @param producers the state of the idempotent producers at that offset
  * @param baseParts the uploaded parts of an unfinished base
  * @param baseProducers the state of the producers at the end of those parts

@@ -13,11 +13,11 @@ import java.util.List;
  * ArchiveListing}. Readers use it to find the object for an offset, and the leader to find what it
  * has yet to upload. The objects may overlap, leave gaps, and reach beyond the range.
  *
- * @param start the range's start; higher if an unclean election has brought back offsets whose
- *     objects were deleted
- * @param end the range's end
- * @param objects with increasing end offsets; the parts of a base (a full copy of a compacted log)
- *     come first
+ * @param start the first offset of the range. It is higher than requested if an unclean leader
+ *     election has brought back old records whose objects were already deleted
+ * @param end the first offset after the range
+ * @param objects the objects, sorted by end offset. If a full copy of the compacted log was
+ *     uploaded, its parts come first
  */
 public record CoveringObjects(long start, long end, List<ObjectName> objects) {
 

@@ -10,7 +10,8 @@ import io.tidemark.internal.archive.format.ObjectName;
  * @param start the records below this offset are deleted in all retained backups
  * @param baseEnd below this offset, all retained backups use a compacted copy of the log (a base)
  *     instead of the original uploads
- * @param epoch records of later epochs stay, because an unclean election may have brought them
+ * @param epoch the highest leader epoch whose records may be erased. After an unclean leader
+ *     election, a later epoch can have different records at the same offsets
  */
 record ErasableRecords(long start, long baseEnd, int epoch) {
   static final ErasableRecords NOTHING = new ErasableRecords(0, 0, -1);

@@ -16,9 +16,9 @@ import java.util.Objects;
  * objects, rewrites objects that begin with records that no backup needs, and deletes the objects
  * that earlier passes have replaced.
  *
- * <p>Invariant: an intact object is deleted only after another one that {@link ObjectName#replaces}
- * it has been read back and verified. A pass can therefore be interrupted, delayed or run
- * concurrently with another pass without losing records.
+ * <p>Invariant: an intact object is deleted only after another object with all of its needed
+ * records (see {@link ObjectName#replaces}) has been read back and verified. A pass can therefore
+ * be interrupted, delayed or run concurrently with another pass without losing records.
  */
 public final class ObjectMergePass {
   private final PartitionFolder folder;

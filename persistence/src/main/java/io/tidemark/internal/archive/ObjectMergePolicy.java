@@ -11,8 +11,9 @@ import java.util.List;
  * object is not rewritten whenever a small one follows it.
  *
  * <p>Invariant: a merged object has at least {@code minObjects / 2} times the size of its largest
- * source. With the default, a byte is therefore rewritten at most seven times.
+ * source. With the default of 8 objects, a byte is therefore rewritten at most seven times.
  *
+ * @param minObjects the minimum number of objects in one merge
  * @param maxBytes the maximum size of a merged object's batches
  * @param periodMs objects are merged only if they were uploaded in the same time window of this
  *     length, because retention deletes whole objects

@@ -21,10 +21,11 @@ import java.util.TreeMap;
 /**
  * Builds a new object for the object store, in memory, from consecutive objects of one partition.
  * Stored objects cannot be changed, so this is how small objects are merged and unwanted records
- * are removed from either end of an object. The index, the leader epochs and the producer state in
- * the trailer are rebuilt to match.
+ * are removed from either end of an object. The index, the leader epochs and the producer state at
+ * the end of the object are rebuilt to match.
  *
- * <p>Invariant: the result {@link ObjectName#replaces} its sources, from its first offset on.
+ * <p>Invariant: from its first offset on, the new object can be read in place of the source objects
+ * (see {@link ObjectName#replaces}).
  */
 public final class ObjectRewrite {
   private final long from;

@@ -15,12 +15,13 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
 /**
- * Reads the large objects of a backup range by range, while the following ranges and trailers are
- * already being downloaded. With one request at a time, the latency of a distant store would set
- * the speed of a restore. {@link ObjectPrefetcher} does the same for small objects.
+ * Reads the large objects of a backup one byte range at a time, while the following ranges and the
+ * indexes of the following objects are already being downloaded. With one request at a time, the
+ * latency of a distant store would set the speed of a restore. {@link ObjectPrefetcher} does the
+ * same for small objects.
  *
- * <p>Invariant: the ranges that are read ahead are charged to a memory account, and none is
- * requested unless the account has room. This class is not thread-safe.
+ * <p>Invariant: the ranges that are read ahead count towards the node's memory budget, and none is
+ * requested unless the budget has room. This class is not thread-safe.
  */
 public final class RangePrefetcher {
   private static final int RANGES_AHEAD = 4;

@@ -5,8 +5,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends an actor a message after a short delay. Akka's scheduler works in ticks ({@code
- * akka.scheduler.tick-duration}, 10 ms by default), so its timers can be up to two ticks late. Not
+ * Sends an actor a message after a delay that is too short for Akka's timers, such as a producer's
+ * linger time. Akka's scheduler works in ticks ({@code akka.scheduler.tick-duration}, 10 ms by
+ * default) and can be up to two ticks late, so this class uses the JDK's scheduler. It is not
  * thread-safe.
  */
 public final class PreciseTimer<T> {

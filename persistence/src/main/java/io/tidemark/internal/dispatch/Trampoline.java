@@ -7,12 +7,12 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
 
 /**
- * Runs a task, and then the tasks that it submitted, in order and on the same thread. A message
- * that passes through three actors then wakes only the thread that received it. Under light load,
- * waking the other threads would cost more than the rest of the work.
+ * Runs a task, and then runs the tasks that it submitted on the same thread, in order, instead of
+ * handing them to a thread pool. A request that passes through three actors thus needs only one
+ * thread. Under light load, waking other threads would cost more than processing the request.
  *
- * <p>The number of tasks and the time are limited. Further tasks go to the pool, where other
- * threads share the work.
+ * <p>Once 32 tasks are waiting or the thread has been busy for 1 ms, further tasks go to the thread
+ * pool, so that heavy load is still spread over several threads.
  */
 public final class Trampoline {
   static final int MAX_TASKS = 32;

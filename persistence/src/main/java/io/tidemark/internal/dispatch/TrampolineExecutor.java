@@ -13,7 +13,9 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The executor of {@code tidemark.dispatcher}: Akka's fork-join pool behind a {@link Trampoline}.
+ * The executor of {@code tidemark.dispatcher}. It wraps Akka's fork-join pool so that, when one
+ * actor sends a message to another, the receiver usually runs next on the sender's thread ({@link
+ * Trampoline}). That saves the cost of waking another thread.
  *
  * <p>Use it only for actors that never block on one another. The task that completes an answer may
  * be queued behind the task that waits for it, on the same thread.

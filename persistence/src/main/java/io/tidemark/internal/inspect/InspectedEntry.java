@@ -9,9 +9,9 @@ import java.util.Map;
  * dump}. If the entry is a {@code LogEvent} of a replica's log, its decoded content is included.
  *
  * @param timestamp milliseconds since the epoch at the write
- * @param file the segment's path
+ * @param file the path of the segment file that contains the entry
  * @param position bytes from the start of the segment
- * @param serializerId of the Akka serializer that made the payload
+ * @param serializerId the ID of the Akka serializer that wrote the payload
  * @param manifest the serializer's manifest
  * @param payloadBytes the payload's size
  * @param event the kind of log event; empty for any other event

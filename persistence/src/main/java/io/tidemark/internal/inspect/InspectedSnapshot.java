@@ -3,7 +3,7 @@ package io.tidemark.internal.inspect;
 /**
  * Describes one snapshot file of a persistent actor, for the output of {@code tidemark log dump}.
  *
- * @param sequenceNr of the last event in it
+ * @param sequenceNr the sequence number of the last event that the snapshot covers
  * @param timestamp milliseconds since the epoch when it was taken
  * @param bytes the size of the file
  * @param serializerId ID of the Akka serializer that made the payload; −1 when the snapshot is

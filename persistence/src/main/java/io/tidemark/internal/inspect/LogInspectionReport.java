@@ -14,10 +14,11 @@ import java.util.Optional;
  * @param bytes size of all segment files
  * @param unfinished bytes of an unfinished write that the next start will truncate; the write was
  *     never safely on disk
- * @param waiting number of records in write-ahead files; the next start writes them into the
- *     segments
+ * @param waiting the number of this ID's writes in the journal's shared write-ahead log, which the
+ *     node's next start will copy into the segment files
  * @param snapshots number of snapshots
- * @param offsets offsets of a replicated log; empty for any other log
+ * @param offsets the record offsets if the persistence ID belongs to a replica's log; otherwise
+ *     empty
  * @param damages all damage that was found, lowest sequence number first; empty when the log is
  *     intact
  */

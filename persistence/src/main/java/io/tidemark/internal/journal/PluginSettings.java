@@ -6,7 +6,11 @@ import io.tidemark.internal.settings.SettingsReader;
 import java.time.Duration;
 import java.util.List;
 
-/** Validates the settings of the journal plugins and snapshot stores before their first use. */
+/**
+ * Reads and validates the settings of the local journal's Akka Persistence plugins, such as their
+ * dispatchers and flush policies. Akka creates a plugin only on first use, so all plugins are
+ * checked in advance to reveal a wrong setting early.
+ */
 public final class PluginSettings {
   /**
    * Partitions have their own plugin instances that share the application's writers. The

@@ -21,8 +21,9 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 
 /**
- * The file with a replica's {@link StateCheckpoint}, which spares a restart from reading the whole
- * log. This class is thread-safe.
+ * Stores a {@link StateCheckpoint} in a file. The checkpoint is a copy of the in-memory indexes of
+ * a partition's entities or state machines, so that a restarted replica need not rebuild them from
+ * the whole log. This class is thread-safe.
  *
  * <p>The file is only a cache, so I/O errors are logged instead of thrown. It is kept in the log's
  * folder, so that it disappears when the log is deleted or replaced.

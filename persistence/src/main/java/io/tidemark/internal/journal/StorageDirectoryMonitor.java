@@ -8,7 +8,9 @@ import java.io.IOException;
 import org.slf4j.Logger;
 
 /**
- * Detects that the disk is filling up, and that somebody removed the directory of a running node.
+ * Runs the periodic checks of a node's storage directory. It updates the measurement of free disk
+ * space, and marks all logs as unusable if the directory has been removed or replaced. Otherwise,
+ * the node could keep acknowledging writes to files that will be gone after a restart.
  */
 final class StorageDirectoryMonitor {
   private static final Logger LOG = EscapingLogger.of(StorageDirectoryMonitor.class);

@@ -17,13 +17,13 @@ import java.util.OptionalInt;
 /**
  * The settings below {@code tidemark.storage}; {@code reference.conf} explains each of them.
  *
- * @param temporary whether the storage is a new folder in the directory, which is deleted when the
+ * @param temporary whether the node stores its data in a new subfolder that is deleted when the
  *     actor system terminates
  * @param brokerId {@code tidemark.broker.id}, empty when it is not set
  * @param minFreeBytes free disk space that producers must not use
  * @param writeBufferBytes size of the write buffer pool
+ * @param writeAheadBytes the size of each of the two write-ahead files of a journal writer thread
  * @param scrubInterval time in which the background check for damage reads every file once
- * @param writeAheadBytes size of each write-ahead file; each writer has two
  */
 record StorageSettings(
     Path directory,

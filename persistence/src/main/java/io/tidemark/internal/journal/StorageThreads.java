@@ -7,13 +7,13 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The background threads of {@link LocalStorage}. Each kind of work has its own thread, so that a
- * long flush delays neither the journal's writer threads nor the detection of a full or hanging
- * disk.
+ * The background threads of a node's local journal ({@link LocalStorage}). Each kind of work has
+ * its own thread, so that a long flush delays neither the journal's writer threads nor the
+ * detection of a full or hanging disk.
  *
  * @param background does disk work that writers should not wait for
- * @param settling flushes the logs whose writes are in a write-ahead file, possibly thousands, so
- *     that the file can be reused
+ * @param settling flushes the logs, possibly thousands, whose latest writes are durable only in a
+ *     shared write-ahead file, so that this file can be reused
  * @param watching checks the free space and times out waiting writes; must keep running while the
  *     disk hangs
  */

@@ -16,7 +16,8 @@ import java.nio.ByteBuffer;
  * @param start the log's start offset when the pass read it
  * @param end the cleaned batches cover all offsets from {@code start} to this one
  * @param highWatermark the cleaned high watermark: the pass relied on all records below it
- * @param firstDirty records from this offset on have not yet replaced older records
+ * @param firstDirty the first offset whose record has not yet been used to remove older records
+ *     with the same key
  * @param tombstonesRemovedBelow no pass has removed an expired tombstone at or above this offset
  * @param expiring the tombstones that expire next
  */

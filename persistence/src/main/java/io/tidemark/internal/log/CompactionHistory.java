@@ -10,6 +10,10 @@ import java.util.List;
  * part of the log's state, because a schedule that lived only in memory would begin again at each
  * restart. Times are in ms since the epoch.
  *
+ * @param scan the last search for superseded records
+ * @param erasure how far deleted data has been removed from the files
+ * @param backlog the records that this replica fetched while catching up, and that no complete pass
+ *     has seen
  * @param sweptAt when this replica last rewrote its log; 0 if it has not done so since it created
  *     or copied the log. It increases with each rewrite, even if the clock goes back
  */

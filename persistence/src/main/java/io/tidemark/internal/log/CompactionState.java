@@ -22,9 +22,9 @@ import java.util.stream.LongStream;
  * @param began sequence number of the event that began the last completed pass; 0 for none
  * @param pass sequence number of the event that completed that pass or began copying another
  *     replica's compacted log; 0 for none
- * @param running null while no pass runs
- * @param lastEvent sequence number of the cleaner's last event. The next append begins a new index
- *     entry, so that reads need not scan the pass's events
+ * @param running the pass in progress, or null if there is none
+ * @param lastEvent sequence number of the last event that compaction wrote. The next append begins
+ *     a new index entry, so that reads need not scan the pass's events
  * @param deadBytes size of the cleaned batches that no read needs any more
  */
 public record CompactionState(

@@ -3,17 +3,22 @@ package io.tidemark.internal.log;
 import java.nio.ByteBuffer;
 
 /**
- * Records how far a replica has erased deleted and overwritten data from its files. The deadline of
- * {@code max.compaction.lag.ms} is computed from it. It is stored in the log, so that a restart
- * neither postpones the deadline nor causes another rewrite. Times are in ms since the epoch.
+ * Records how far a replica has erased deleted and overwritten data from its files. Such data must
+ * be gone within {@code max.compaction.lag.ms}, and this record determines when the next compaction
+ * pass is due to achieve that. The record is stored in the log, so that a restart neither postpones
+ * the deadline nor causes another rewrite. Times are in ms since the epoch.
  *
  * @param since all deletions that this replica received before this time have been carried out; 0
  *     if no such time is known
- * @param firstDirty the last erasing pass has not applied the deletions from this offset on
- * @param completed the newest pass whose removed records are in no file any more
- * @param pending the pass that becomes complete when the log is compacted up to its end. It differs
- *     from {@code completed} if an open transaction or a missing upload has stopped a pass early
- * @param remains what earlier deletions have left for a later pass
+ * @param firstDirty the first offset whose record has not yet been used to erase older values of
+ *     its key
+ * @param completed the start time and log end offset of the newest pass whose removed records are
+ *     gone from all files
+ * @param pending the same for the pass that counts as completed once the log is compacted up to
+ *     that offset. It differs from {@code completed} if compaction had to stop at an open
+ *     transaction or at records that were not backed up yet
+ * @param remains the tombstones and stored command replies that may still reveal deleted data, and
+ *     that a later pass must erase
  */
 public record ErasureProgress(
     long since, long firstDirty, Pass completed, Pass pending, Remains remains) {

@@ -26,8 +26,10 @@ import java.nio.ByteBuffer;
 import java.util.function.BiConsumer;
 
 /**
- * Encodes a {@link LogEvent} for the journal: a version byte, a kind byte, then its {@link
- * ExtensibleFields}, big-endian. Record batches follow the fields and end with the entry.
+ * Converts a {@link LogEvent}, such as an append to a replica's log or a truncation, to the bytes
+ * in the local journal and back. The format is big-endian: a version byte, a byte for the event's
+ * type, and the length-prefixed fields ({@link ExtensibleFields}). Any record batches take up the
+ * remaining bytes.
  */
 public final class LogEventCodec {
   static final byte VERSION = 1;

@@ -39,7 +39,8 @@ import java.util.List;
  *     high watermark
  * @param bytes total size of all batches that were ever appended
  * @param layout the index of the batches that compaction has not rewritten
- * @param localStartOffset records below it are only in the object store; at least the start
+ * @param localStartOffset the first offset on the local disk. Records from {@code startOffset} up
+ *     to it exist only in the object store
  */
 public record LogState(
     long sequenceNr,

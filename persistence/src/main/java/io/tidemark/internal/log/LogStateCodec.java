@@ -18,8 +18,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes a {@link LogState} for a snapshot: a version byte, then its {@link ExtensibleFields},
- * big-endian.
+ * Converts the {@link LogState} of a replica's log (its offsets, epochs, producers and index) to
+ * the bytes of an Akka Persistence snapshot and back. The format is big-endian: a version byte,
+ * followed by the length-prefixed fields ({@link ExtensibleFields}).
  */
 public final class LogStateCodec {
   /**

@@ -8,7 +8,8 @@ import io.tidemark.internal.log.LogEvent.QuorumVote;
  * for example, a restarted member cannot vote twice in one epoch. Partitions' logs have {@link
  * #NONE}.
  *
- * @param vote never changes when records are truncated or deleted
+ * @param vote this member's latest vote in a leader election, which survives the truncation or
+ *     deletion of records
  * @param startEpoch the leader epoch of the record before the log's start; −1 when there is none
  */
 public record QuorumLogState(

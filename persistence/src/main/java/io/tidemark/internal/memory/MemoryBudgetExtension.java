@@ -7,7 +7,11 @@ import akka.actor.Extension;
 import com.typesafe.config.Config;
 import io.tidemark.internal.settings.SettingsReader;
 
-/** Holds the one {@link MemoryBudget} of an actor system. */
+/**
+ * The Akka extension through which all components of an actor system share one {@link
+ * MemoryBudget}, which limits how much heap Tidemark's indexes, caches and buffers may use
+ * together.
+ */
 public final class MemoryBudgetExtension implements Extension {
   private static final String PATH = "tidemark.memory";
   private static final long LEAST = 16 << 20;

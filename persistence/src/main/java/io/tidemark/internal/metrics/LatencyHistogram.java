@@ -1,7 +1,8 @@
 package io.tidemark.internal.metrics;
 
 /**
- * A histogram of durations with eight buckets for each doubling. So a percentile is at most one
+ * A histogram of durations, from which the node's metrics report latency percentiles. Each range
+ * between two powers of two is divided into eight buckets, so a reported percentile is at most one
  * eighth above the true value.
  */
 public final class LatencyHistogram {

@@ -9,10 +9,12 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Collects records into one batch. It writes them once, uncompressed, into an array that grows,
- * after the space for the batch's header. An uncompressed batch uses that array directly. After a
- * build, the builder is empty and ready for the next batch. It never changes the buffers that it
- * gets.
+ * Builds a record batch in Kafka's v2 format from individual records. The records are encoded into
+ * a growing array that leaves room for the batch header, so an uncompressed batch can use the array
+ * without another copy.
+ *
+ * <p>After a build, the builder is empty and can be reused. It never modifies the key and value
+ * buffers that are passed to it.
  */
 public final class RecordBatchBuilder {
   private static final int ATTRIBUTE_BYTES = 1;

@@ -18,7 +18,8 @@ import java.util.List;
  * @param firstOffset the lowest offset that the slice covers
  * @param position the position of its first byte in the buffer that was split
  * @param crc the CRC-32C of its bytes
- * @param continued the batch that began in an earlier slice, or {@link ContinuedBatch#NONE}
+ * @param continued the header fields of the batch in whose middle this slice begins, or {@link
+ *     ContinuedBatch#NONE} if the slice begins with a new batch
  */
 public record RecordSlice(
     long firstOffset, int position, int length, int crc, ContinuedBatch continued) {

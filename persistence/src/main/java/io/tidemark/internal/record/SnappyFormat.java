@@ -8,8 +8,9 @@ import org.xerial.snappy.Snappy;
 import org.xerial.snappy.SnappyOutputStream;
 
 /**
- * Snappy in the formats of Kafka's clients. The Java client and most others write blocks after a
- * header of 16 bytes (snappy-java's format). Some clients write a single block without a header.
+ * Handles the two ways in which Kafka's clients frame Snappy-compressed records. The Java client
+ * and most others write blocks after a header of 16 bytes (snappy-java's format). Some clients
+ * write a single block without a header.
  */
 final class SnappyFormat {
   private static final byte[] MAGIC = {(byte) 0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};

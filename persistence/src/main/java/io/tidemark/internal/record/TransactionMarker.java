@@ -10,8 +10,9 @@ import java.util.List;
  *
  * @param commit false for an abort
  * @param coordinatorEpoch leader epoch of the transaction coordinator that sent it
- * @param transaction the number of the transaction that it ends, for a producer whose transactions
- *     share an epoch; otherwise {@link #UNNUMBERED}. Kafka's markers lack it, so it is in a header
+ * @param transaction distinguishes the transactions of a producer that keeps its epoch between
+ *     transactions, so that a delayed marker cannot end a later one; otherwise {@link #UNNUMBERED}.
+ *     Kafka's format has no such field, so it is stored in a record header
  */
 public record TransactionMarker(
     long producerId, short producerEpoch, boolean commit, int coordinatorEpoch, long transaction) {

@@ -6,8 +6,10 @@ import java.util.Iterator;
 import java.util.function.Consumer;
 
 /**
- * Returns the parts of a {@link StateCheckpoint} in the order in which a {@link CheckpointWriter}
- * got them. Each method throws a runtime exception if the checkpoint is malformed.
+ * Reads a {@link StateCheckpoint}, from which a restarted replica restores the indexes of its
+ * entities or state machines without reading the whole log. Fields and indexes must be read in the
+ * order in which they were added to the {@link CheckpointWriter}. Each method throws a runtime
+ * exception if the checkpoint is malformed.
  */
 public final class CheckpointReader {
   public final FieldReader fields;

@@ -3,7 +3,9 @@ package io.tidemark.internal.stream;
 import java.util.Optional;
 
 /**
- * Keeps the latest {@link StateCheckpoint} of one replica. The methods may block, and never throw.
+ * Stores the latest {@link StateCheckpoint} of one replica: a copy of the indexes of its entities
+ * or state machines, which saves reading the whole log after a restart. The methods may block. They
+ * report a failure in their result instead of throwing, because the checkpoint is only a cache.
  */
 public interface CheckpointStore {
   /** Returns empty if there is no checkpoint, or if it cannot be read. */

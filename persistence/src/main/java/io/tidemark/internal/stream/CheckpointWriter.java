@@ -5,8 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Collects the parts of a {@link StateCheckpoint} on the thread that owns the state, so that
- * another thread can store them. {@link CheckpointReader} returns the parts in the same order.
+ * Builds a {@link StateCheckpoint}, a copy of the indexes of a partition's entities or state
+ * machines that speeds up a restart. The thread that owns the indexes copies them into this writer,
+ * so that another thread can store the copy while requests continue. {@link CheckpointReader}
+ * returns the fields and indexes in the order in which they were added.
  */
 public final class CheckpointWriter {
   public final FieldWriter fields = new FieldWriter();

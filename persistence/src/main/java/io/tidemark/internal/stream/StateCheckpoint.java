@@ -14,12 +14,17 @@ import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * A saved copy of the indexes that a replica of a journal or of a state machine type has built from
- * its log. After a restart, the replica only has to read the records that follow the checkpoint. It
- * is only a cache: if it is damaged or does not match the log, the replica reads the whole log.
+ * A saved copy of the in-memory indexes that a replica has built from its log to keep track of the
+ * partition's entities or state machines. After a restart, the replica only has to read the records
+ * that follow the checkpoint. It is only a cache: if it is damaged or does not match the log, the
+ * replica reads the whole log.
  *
- * @param fields small structures, which can be twenty times as large once they are decoded
- * @param bulk structures that grow with the number of stored objects, such as lists of IDs
+ * @param origin identifies the log and the offset up to which the checkpoint covers it
+ * @param fields the encoded small data, such as leader epochs. It has a lower size limit than
+ *     {@code bulk}, because decoding can make it twenty times as large
+ * @param bulk the encoded data that grows with the number of entities or state machines, such as
+ *     lists of IDs
+ * @param indexes the hash tables that map each key to its latest record
  */
 public record StateCheckpoint(
     Origin origin, ByteBuffer fields, ByteBuffer bulk, List<StreamIndex> indexes) {

@@ -5,8 +5,8 @@ package io.tidemark.internal.stream;
  * events) in a partition. Reading the history starts at this record, and the key's next record
  * links back to it.
  *
- * @param number its highest sequence number
- * @param offset of its last record; −1 when it has none
+ * @param number the highest sequence number in the stream, such as that of an entity's last event
+ * @param offset the offset of the stream's latest record, or −1 if the stream is empty
  */
 public record StreamHead(long number, long offset) {
   public static final StreamHead NONE = new StreamHead(0, -1);

@@ -17,7 +17,8 @@ import java.util.List;
  * headers.
  *
  * @param previous offset of the stream's record before this one; −1 for none
- * @param number the stream's highest sequence number with this record. It never decreases
+ * @param number the key's highest sequence number up to and including this record, such as that of
+ *     an entity's last event. It never decreases
  */
 public record StreamLinkHeader(long previous, long number) {
   public static final String NAME = "tidemark.link";

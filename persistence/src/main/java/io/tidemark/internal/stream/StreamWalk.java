@@ -19,8 +19,9 @@ import java.util.List;
  * read declares the older ones superseded ({@link KeepFromHeader}). Its result thus does not depend
  * on whether compaction has removed those older records yet.
  *
- * @param offset of the next record to read; −1 when the walk has ended
- * @param minOffset records below it are replaced; 0 at the start of a walk
+ * @param offset the offset of the next record to read, or −1 when the walk has ended
+ * @param minOffset the key's records below this offset are superseded by those read so far; 0 at
+ *     the start of a walk
  * @param minNumber the walk ends before the first record with a lower sequence number
  * @param maxBytes size of a page; its first record may exceed it
  * @param maxValueBytes longer values are truncated to this length

@@ -12,9 +12,10 @@ import org.slf4j.helpers.FormattingTuple;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
- * Creates all of Tidemark's loggers. They escape each message and exception before the logging
- * backend sees it, because the backend and its pattern belong to the application. {@code
- * SourcesTest} checks that no class obtains a logger in another way.
+ * Creates all of Tidemark's loggers. They escape line breaks and control characters in each message
+ * and exception, so that user input cannot forge log lines. This happens before the logging backend
+ * is called, because the backend and its pattern belong to the application. {@code SourcesTest}
+ * checks that no class obtains a logger in another way.
  *
  * <p>The loggers are dynamic proxies, because SLF4J 1.7, which applications may use, has no base
  * class that leads the 50 logging methods to one place. Markers are not passed on.

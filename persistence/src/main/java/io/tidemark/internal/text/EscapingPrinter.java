@@ -6,8 +6,8 @@ import java.util.Locale;
 
 /**
  * Prints the output of command-line tools, which show IDs, values and failure reasons that end
- * users may have chosen. Everything but a format string is escaped, so a line ends only where the
- * tool itself ends it.
+ * users may have chosen. Line breaks and control characters are escaped everywhere except in format
+ * strings, so that such text cannot forge output lines or control the terminal.
  */
 public record EscapingPrinter(PrintStream stream) {
   public static EscapingPrinter out() {

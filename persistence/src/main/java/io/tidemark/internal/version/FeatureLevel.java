@@ -9,9 +9,9 @@ import java.util.List;
  * rollback stays possible until the level is raised. Each level includes the formats of the lower
  * ones.
  *
- * @param number from 1; 0 for {@link #NONE}
- * @param since the first release with this level. It is stored with the number, so that an older
- *     build can name it
+ * @param number the level, starting at 1; 0 for {@link #NONE}
+ * @param since the first release that supports this level. It is stored with the number, so that an
+ *     older release can tell the operator which release is needed
  */
 public record FeatureLevel(int number, String since) {
   /**

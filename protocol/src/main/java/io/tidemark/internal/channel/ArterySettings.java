@@ -4,7 +4,11 @@ import com.typesafe.config.Config;
 import io.tidemark.internal.security.SecuritySettings;
 import io.tidemark.internal.settings.SettingsReader;
 
-/** The settings of the actor system's transport that Tidemark's connections depend on. */
+/**
+ * Reads and validates the settings of Akka's remoting (Artery) on which Tidemark's own TCP
+ * connections depend. For example, Artery's frame size also limits messages on those connections,
+ * because a message may have to fall back to Artery.
+ */
 final class ArterySettings {
   static final String ARTERY_PORT = "tidemark.ports.artery";
   private static final String BIND_HOST = "akka.remote.artery.bind.hostname";

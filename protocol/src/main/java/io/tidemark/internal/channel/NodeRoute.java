@@ -16,8 +16,9 @@ import java.util.function.Predicate;
  * through Akka's remoting to the node's {@link ReplicaRequestReceiver}, whose actor ref and data
  * port must be looked up first. Until either path is available, requests wait in a bounded queue.
  *
- * <p>Invariant: lookups and connection attempts are limited by time alone. A node that restarts is
- * therefore not flooded with them, however many partitions and senders are waiting for it.
+ * <p>Invariant: lookups and connection attempts happen at a limited rate that does not depend on
+ * the number of requests. A node that restarts is therefore not flooded with them, however many
+ * partitions and senders are waiting for it.
  */
 final class NodeRoute {
   /** The minimum time between two lookups. */

@@ -9,9 +9,10 @@ import java.util.function.IntToLongFunction;
  * given up (M22). Timeouts are sent as durations, so the clocks of client and leader need not
  * agree.
  *
- * @param ageMs how much of each time has passed since the request was made
- * @param codes a byte for each command: milliseconds with 4 bits of exponent and 4 of mantissa,
- *     rounded down. A command without one, or with more than 8 minutes, has no limit
+ * @param ageMs the time since the request was created, which is subtracted from each timeout
+ * @param codes one byte per command, which encodes its timeout in milliseconds with 4 bits of
+ *     exponent and 4 of mantissa, rounded down. A command has no timeout if its byte is missing or
+ *     the timeout exceeds about 8 minutes
  */
 public record CommandTimeouts(int ageMs, ByteBuffer codes) {
   public static final CommandTimeouts UNLIMITED = new CommandTimeouts(0, LengthPrefixedList.NONE);

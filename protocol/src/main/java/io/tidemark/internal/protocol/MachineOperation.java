@@ -6,11 +6,14 @@ import io.tidemark.internal.stream.FieldWriter;
 import java.util.List;
 
 /**
- * The kind of a request to a state machine type. It is part of the protocol because a broker must
- * tell the application's commands from administrative ones, in order to authorize and audit them.
+ * Says what a request to a state machine asks for: to run the application's handler, or an
+ * administrative action such as retrying a failed timer. It is part of the protocol because a
+ * broker must tell the application's commands from administrative ones, in order to authorize and
+ * audit them.
  *
- * <p>An encoded request has the operation, three strings (the ID, the key and the payload's type)
- * and the payload. It carries the position of the constant, so add new constants at the end.
+ * <p>An encoded request has the operation, three strings (the state machine's ID, an argument such
+ * as a timer's key, and the payload's type) and the payload. The operation is encoded as its
+ * ordinal, so add new constants at the end.
  */
 public enum MachineOperation {
   /** Runs the application's handler. The runtime answers all other operations itself. */

@@ -5,7 +5,11 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** Marks a component of a request for which null has a meaning. A broker refuses any other null. */
+/**
+ * Marks a field of a request record that is allowed to be null. A broker rejects a request with
+ * null in any other field, so that a malformed request cannot cause a {@code NullPointerException}
+ * in the code that handles it.
+ */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
 public @interface MayBeNull {}

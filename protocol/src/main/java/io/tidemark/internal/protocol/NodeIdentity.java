@@ -16,15 +16,21 @@ import java.util.stream.Stream;
  * IDs as the original. The identity therefore also includes the node's address, the controller
  * voters in its configuration, and its last registration with the controller.
  *
- * @param cluster null until the sender knows one
- * @param generation of the controller quorum; each forced recovery begins a higher one
- * @param restoredFrom null unless the cluster began from a backup
- * @param id of the broker
- * @param directory null for a client, and before the node has created it
+ * @param cluster the cluster's ID, or null if the sender does not know it yet
+ * @param generation a number that increases whenever an operator forcibly recovers the controller
+ *     quorum after the loss of its majority
+ * @param restoredFrom the original cluster and the time of the restore if this cluster was restored
+ *     from a backup; otherwise null
+ * @param id the broker's ID, or −1 for a client
+ * @param directory the ID of the node's storage directory; null for a client, and before the node
+ *     has created the directory
  * @param address {@code host:port} of the node's actor system; empty for a client
- * @param voters the hash codes of the addresses in the node's setting, which fit into a handshake
- * @param endOffset of the node's metadata log; {@link Long#MAX_VALUE} until it is recovered
- * @param registered null if the node's metadata has no registration of its directory
+ * @param voters the voter addresses in the node's configuration, as hash codes so that they fit
+ *     into a handshake
+ * @param endOffset the end offset of the node's metadata log, or {@link Long#MAX_VALUE} until that
+ *     log has been loaded
+ * @param registered the node's last registration with the controller according to its own metadata,
+ *     or null if there is none for this directory
  */
 public record NodeIdentity(
     UUID cluster,

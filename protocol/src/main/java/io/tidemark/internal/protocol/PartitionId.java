@@ -3,10 +3,10 @@ package io.tidemark.internal.protocol;
 import java.util.UUID;
 
 /**
- * A partition of one particular creation of a topic.
+ * Identifies a partition by its topic's unique ID, rather than the topic's name, and its number.
  *
- * @param topicId new each time a topic with this name is created, so that old data is never used
- *     for a new topic
+ * @param topicId the topic's ID. A topic that is deleted and created again gets a new ID, so that
+ *     it never uses the old topic's data
  * @param partition the partition's number, from 0
  */
 public record PartitionId(UUID topicId, int partition) implements Comparable<PartitionId> {

@@ -1,6 +1,9 @@
 package io.tidemark.internal.retry;
 
-/** A wait that doubles with each failure, up to a limit. */
+/**
+ * Calculates the delay before a retry, which doubles with each failure up to a maximum (exponential
+ * backoff).
+ */
 public final class Backoff {
   private final long first;
   private final long limit;

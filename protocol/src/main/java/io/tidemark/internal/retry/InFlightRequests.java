@@ -7,7 +7,8 @@ import java.util.function.Consumer;
 
 /**
  * Tracks a bounded number of unanswered requests, and tells its owner which of them are due for a
- * retry or have timed out. All attempts of a request share one {@link RetryState}.
+ * retry or have timed out. All attempts of a request have the same request ID, so a late response
+ * to an earlier attempt still counts (see {@link RetryState}).
  *
  * <p>Invariant: each request is completed exactly once, either by {@link #remove} or at its
  * deadline.

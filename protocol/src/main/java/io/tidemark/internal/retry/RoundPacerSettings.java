@@ -1,13 +1,16 @@
 package io.tidemark.internal.retry;
 
 /**
- * The limits with which a {@link RoundPacer} batches waiting requests into rounds. They are not
- * configurable by users; simulations vary them.
+ * The limits with which a {@link RoundPacer} batches waiting commands or queries into rounds. A
+ * round is one network request, log append or leadership check that serves the whole batch. Users
+ * cannot configure these limits, but simulations vary them.
  *
- * @param maxRounds how many rounds may be under way
- * @param fullCalls a round with this many calls waits for no more
- * @param fewestGathered a round does not wait for fewer callers than this; at least 2
- * @param farNanos rounds overlap if a round trip takes at least this long
+ * @param maxRounds the maximum number of rounds in flight at once
+ * @param fullCalls the number of waiting commands or queries at which a batch counts as full
+ * @param fewestGathered the minimum number of expected commands or queries for which it is worth
+ *     delaying a round; at least 2
+ * @param farNanos the round-trip time from which a new round may start before the previous one has
+ *     finished
  */
 public record RoundPacerSettings(int maxRounds, int fullCalls, int fewestGathered, long farNanos) {
   public static final RoundPacerSettings DEFAULT = new RoundPacerSettings(32, 1_000, 8, 1_000_000);

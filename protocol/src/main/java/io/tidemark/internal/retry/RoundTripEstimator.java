@@ -1,9 +1,9 @@
 package io.tidemark.internal.retry;
 
 /**
- * Estimates the typical and the minimum round-trip time of batched requests for {@link RoundPacer}.
- * The recent minimum approximates the network latency, and any time above it is attributed to
- * processing and queueing.
+ * Estimates the typical and the minimum round-trip time of batched requests for {@link RoundPacer},
+ * which decides from them when to send the next batch. The recent minimum approximates the network
+ * latency, and any time above it is attributed to processing and queueing.
  */
 final class RoundTripEstimator {
   /**

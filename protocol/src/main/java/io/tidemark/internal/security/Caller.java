@@ -6,7 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 /**
- * The sender of a request.
+ * Identifies the sender of a request for authorization, quotas and the audit log. The sender is the
+ * application in this process, another node, or an external client.
  *
  * @param principal the authenticated name; empty when there is none
  * @param host the sender's host; empty within this process

@@ -8,8 +8,9 @@ import io.tidemark.internal.metrics.LatencyHistogram;
  * @param request name of the type, such as {@code Produce} or {@code Group.Heartbeat}; fetches from
  *     followers are {@code FetchFollower}
  * @param errors number of answers with an error
- * @param bytes of the records in them or in their answers
- * @param times from the entrance to the answer, with waits for records and replicas
+ * @param bytes the total size of the records in these requests or their responses
+ * @param times the latencies from a request's arrival to its response, including any wait for new
+ *     records or for replication
  */
 public record RequestStatistics(String request, long errors, long bytes, LatencyHistogram times) {
   public long answered() {

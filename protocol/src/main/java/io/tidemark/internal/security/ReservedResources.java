@@ -8,11 +8,12 @@ import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
 
 /**
- * Protects the groups, transactional IDs and topics that Tidemark itself depends on.
+ * Protects the consumer groups, transactional IDs and topics that Tidemark itself depends on.
  *
  * <p>ACLs with wildcards are written for the application's resources, but they also match
  * Tidemark's. For example, READ on all groups would let a client move an outbox's offsets, so that
- * events are never published. {@link RequestGate} therefore asks for a second permission.
+ * events are never published. The broker ({@link RequestGate}) therefore also requires a
+ * cluster-level permission, such as ALTER, for such requests.
  *
  * <p>Invariant: these rules only ever add a condition to what the ACLs require.
  */

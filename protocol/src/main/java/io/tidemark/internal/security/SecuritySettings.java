@@ -16,10 +16,11 @@ import java.util.regex.Pattern;
 /**
  * How nodes and clients prove who they are: the settings below {@code tidemark.security}.
  *
- * @param tls whether the actor system's transport uses TLS, and so all of Tidemark's connections
- * @param secret shared by the nodes; empty for none
- * @param users the secrets of clients by name, on a node
- * @param login of this actor system as a client
+ * @param tls whether Akka's remoting uses TLS, in which case Tidemark's own connections do too
+ * @param secret the shared secret with which nodes authenticate each other; empty for none
+ * @param users the secret of each user that this node accepts as a client, by user name
+ * @param login the user name and secret that this actor system presents when it connects as a
+ *     client
  * @param superUsers principals that need no ACL
  */
 public record SecuritySettings(

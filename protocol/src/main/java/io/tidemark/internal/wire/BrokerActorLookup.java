@@ -3,7 +3,11 @@ package io.tidemark.internal.wire;
 import akka.actor.ActorSelection;
 import akka.actor.typed.ActorSystem;
 
-/** Finds the actor of a node's broker, through the actor system's transport. */
+/**
+ * Sends messages through Akka's remoting to the broker actor of a node of which only {@code
+ * host:port} is known. It uses an actor selection, which, unlike an actor ref, still works after
+ * that node has restarted.
+ */
 public final class BrokerActorLookup {
   private static final String PATH = "/system/tidemark/broker";
 

@@ -30,8 +30,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Encodes the messages of the client port. They carry no actor refs: an answer returns on the
- * connection of its request, so {@code replyTo} is null after decoding.
+ * Encodes and decodes the requests and responses on the TCP connections between brokers and
+ * Tidemark's clients outside of the Akka cluster. A response returns on the connection of its
+ * request, so no actor refs are sent, and a message's {@code replyTo} is null after decoding.
  */
 public final class ClientMessageCodec {
   /** For the messages of the data path. */

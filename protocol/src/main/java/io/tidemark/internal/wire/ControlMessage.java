@@ -6,8 +6,10 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Small messages between nodes, encoded as CBOR by Jackson. Each one has a {@link Name}, and is
- * nested in a class that the setting {@code tidemark.control-messages} lists.
+ * Marks the small actor messages between nodes, such as metadata requests, that are serialized as
+ * CBOR by Jackson instead of in the binary format for record traffic. So that the serializer can
+ * find it, each message class needs a {@link Name} annotation with its name on the wire, and must
+ * be nested in a class that {@code tidemark.control-messages} lists.
  */
 public interface ControlMessage {
   /** The name on the wire. It is unique in all modules, and never changes after a release. */

@@ -6,7 +6,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The types of control messages by their names on the wire. Immutable. */
+/**
+ * Maps the classes of {@link ControlMessage}s, the small CBOR messages between nodes, to the fixed
+ * names that serve as their serializer manifests, and back. A class can thus be renamed without
+ * changing the protocol, and a manifest can only select a registered class. This class is
+ * immutable.
+ */
 final class ControlMessageRegistry {
   private static final String SETTING = "tidemark.control-messages";
 

@@ -27,9 +27,10 @@ import java.io.NotSerializableException;
 import java.nio.ByteBuffer;
 
 /**
- * Encodes control messages as CBOR, with their fixed names as manifests. Unknown fields of a later
- * release are skipped. The sender's identity precedes a message, and the receiver drops the
- * messages of other clusters.
+ * The Akka serializer for {@link ControlMessage}s, the small messages between nodes such as
+ * metadata requests. It encodes them as CBOR, with a fixed name instead of the class name as the
+ * manifest. Unknown fields of a later release are skipped. The sender's identity precedes a
+ * message, and the receiver drops the messages of other clusters.
  *
  * <p>It does not use Akka's Jackson serializer. That one needs Jackson's Scala module, which only
  * works with one minor version of Jackson, and applications may use another one.

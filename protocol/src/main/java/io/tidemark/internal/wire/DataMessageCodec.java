@@ -16,9 +16,9 @@ import java.nio.ByteBuffer;
  * Akka's remoting.
  *
  * <p>A message has two parts, so that record batches can be sent without being copied. The head
- * contains a version, the request ID, the reply address of a request, the {@link ExtensibleFields}
- * and the length of the tail, if the type has one. The tail contains the unchanged batches or other
- * payload.
+ * contains a version, the request ID, the reply address of a request, the message's length-prefixed
+ * fields ({@link ExtensibleFields}) and the length of the tail, if the type has one. The tail
+ * contains the unchanged batches or other payload.
  */
 public final class DataMessageCodec {
   private static final byte VERSION = 1;

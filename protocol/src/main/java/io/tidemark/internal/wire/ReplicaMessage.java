@@ -10,9 +10,9 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 
 /**
- * Messages between the replicas of a partition, their clients and their peers. The sender chooses
- * the {@code requestId}, and the answer has the same one. Answers without a matching request are
- * dropped.
+ * The actor protocol of a partition replica: the messages that it exchanges with clients, other
+ * replicas and its own node. The sender of a request chooses a {@code requestId}, which the
+ * response repeats. A response that matches no outstanding request is dropped.
  */
 public sealed interface ReplicaMessage {
 

@@ -39,11 +39,14 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The wire format of one type of request or response.
+ * Associates one type of replica request or response, such as a fetch request, with its type byte
+ * on the wire and the functions that write and read its fields. This class also holds the table of
+ * all such types.
  *
  * @param kind a letter that identifies the type in messages
- * @param records the bytes that follow the fields unchanged; null when there are none
- * @param withRecords returns the same message with the received bytes
+ * @param records extracts a message's bulk payload, such as record batches, which is sent unchanged
+ *     after the fields; null if the type has no such payload
+ * @param withRecords returns a copy of a decoded message with the received payload attached
  */
 record WireCodec<T>(
     byte kind,

@@ -10,7 +10,11 @@ import io.tidemark.internal.wire.ReplicaMessage.Data;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** Writes the data path's messages directly into the buffer of the actor system's transport. */
+/**
+ * The Akka serializer for requests to replicas and their responses, such as produce and fetch, when
+ * they travel over Akka's remoting instead of Tidemark's own TCP connections. It writes directly
+ * into Artery's buffer, which saves a copy of the record batches.
+ */
 public final class WireSerializer extends SerializerWithStringManifest
     implements ByteBufferSerializer {
   private static final int IDENTIFIER = 7_216_002;

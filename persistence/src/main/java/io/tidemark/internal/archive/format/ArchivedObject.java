@@ -18,7 +18,8 @@ import java.util.function.Supplier;
  * index. Opening it loads the trailer, after which the batches can be downloaded a few MiB at a
  * time. Reads block, and throw an {@code ObjectStoreException} that names the object.
  *
- * @param content its batches, unchecked; null if they are not in memory
+ * @param content the object's batches if they have already been downloaded, not yet verified;
+ *     otherwise null
  */
 public record ArchivedObject(
     PartitionFolder folder, ObjectName name, ObjectTrailer trailer, ByteBuffer content) {

@@ -21,11 +21,12 @@ import java.util.regex.Pattern;
  * @param maxTimestamp the latest timestamp of its records in ms since the epoch; 0 for none
  * @param uploadedAt time on the leader's clock, ms since the epoch. A rewritten object is 1 ms
  *     later than its latest source
- * @param bytes the size of its batches, which is the position of its trailer
+ * @param bytes the size of the object's batches, without the index that follows them
  * @param base null unless the object is a part of a base
- * @param ends the offsets that allow a log to use only the beginning of a merged object: first the
- *     lowest offset for which the object stores the producer state, and then the end of each epoch
- *     from there on. An uploaded object has only its own end
+ * @param ends the offsets and epochs with which a reader can use only the beginning of an object
+ *     that was merged from several uploads: first the lowest offset for which the object stores the
+ *     producer state, and then the end of each epoch from there on. An object that was never merged
+ *     has only its own end
  */
 public record ObjectName(
     long end,

@@ -15,16 +15,17 @@ import java.util.List;
  * download only the part that it needs and filter out aborted transactions, and lets a replica
  * continue the log after the object without reading earlier records.
  *
- * <p>It is encoded big-endian, as a CRC32C of the remaining bytes, a version byte and {@link
- * ExtensibleFields}.
+ * <p>It is encoded big-endian, as a CRC32C of the remaining bytes, a version byte and the
+ * length-prefixed fields ({@link ExtensibleFields}).
  *
  * @param ranges the index: consecutive parts of the batches, each of which is read as a whole
  * @param aborted the aborted transactions that overlap the object, even if they end after it
  * @param tombstonesRemovedBelow in a copy of a compacted log, the offset below which compaction may
  *     have removed tombstones
  * @param state the epochs, producers and open transactions at the object's end
- * @param earliest for a merged object, the producer state at the first of its {@link
- *     ObjectName#ends}; null if it has only one
+ * @param earliest for an object that was merged from several uploads, the same state at the first
+ *     offset in {@link ObjectName#ends}, so that a reader can use only the object's beginning; null
+ *     if that list has one entry
  */
 public record ObjectTrailer(
     List<Range> ranges,

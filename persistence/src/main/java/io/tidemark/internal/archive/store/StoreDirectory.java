@@ -23,15 +23,15 @@ import java.nio.file.attribute.FileAttribute;
 import java.util.Set;
 
 /**
- * An open directory of a {@link DirectoryObjectStore}, whose operations do not follow symbolic
- * links.
+ * An open directory of an object store on a shared file system ({@link DirectoryObjectStore}). Its
+ * operations do not follow symbolic links, which could lead a node to files outside of the store.
  *
  * <p>Checking a path before using it is not enough, because somebody can replace one of its
  * directories with a link in between. Operations are therefore relative to the directory's file
  * descriptor. On platforms where the JDK has no {@link SecureDirectoryStream}, only the checks
  * remain.
  *
- * @param entries can be iterated once
+ * @param entries the open directory's listing, which can be iterated only once
  */
 record StoreDirectory(Path path, DirectoryStream<Path> entries) implements Closeable {
 

@@ -7,15 +7,16 @@ import java.util.Optional;
  * node's next start would recover or truncate.
  *
  * @param deleted highest sequence number that is deleted
- * @param highest the last sequence number that a start would find
- * @param durable every entry up to this sequence number must be readable
+ * @param highest the last sequence number that the node would recover at its next start
+ * @param durable the sequence number up to which entries are known to have been flushed, and must
+ *     therefore be readable
  * @param entries number of entries above {@code deleted}
  * @param segments number of segment files
  * @param bytes size of all segment files
  * @param unfinished bytes of an unfinished write that a start will truncate; the write was never
  *     safely on disk. 0 while the directory is in use, because the write may still finish
- * @param waiting number of records in write-ahead files. The next start writes them into the
- *     segments, which may end before the log does until then
+ * @param waiting the number of this ID's writes in the journal's shared write-ahead log. The
+ *     segment files may lack these writes until the node's next start copies them back
  * @param damage the first damage; later entries cannot be read
  */
 public record LogCheckResult(

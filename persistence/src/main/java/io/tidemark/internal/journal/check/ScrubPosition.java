@@ -6,11 +6,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * How far the current scrub has come. A scrub takes days, so a node that restarts daily would only
- * ever check its first logs if it did not store this position.
+ * The stored progress of a scrub, which is the slow background check of all of a node's logs for
+ * damage. A scrub takes days, so without this position a node that restarts daily would only ever
+ * check its first logs.
  *
  * @param beganAtMs when the scrub began, in ms since the epoch
- * @param lastLog the last log that was checked, in the order of the IDs; empty for none
+ * @param lastLog the persistence ID of the last log that was checked, or empty for none. Logs are
+ *     checked in the order of their IDs
  */
 record ScrubPosition(long beganAtMs, String lastLog) {
   /** A missing or damaged file, or one from the future, starts a new scrub. */

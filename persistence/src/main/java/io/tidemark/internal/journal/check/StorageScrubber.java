@@ -26,8 +26,9 @@ import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 
 /**
- * Reads all logs and snapshots again at a slow pace. It finds bit rot while other replicas still
- * have the data, and not years later when one of them is lost.
+ * Periodically reads all of a node's log and snapshot files at a slow pace, and verifies their
+ * checksums. Silent corruption of rarely read data is thus found while other replicas still have an
+ * intact copy from which to repair it.
  */
 public final class StorageScrubber {
   private static final Logger LOG = EscapingLogger.of(StorageScrubber.class);

@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 
 /**
  * A thread with a bounded queue that performs the local journal's disk writes, so that actors do
- * not wait for the disk. In each round it commits all queued small writes as a group, and then at
- * most one large write. Bulk traffic, such as a replica catching up, therefore delays the small
- * writes of other persistence IDs by at most one large write.
+ * not wait for the disk. It alternates between writing all queued small writes together (group
+ * commit), and at most one large write. Bulk traffic, such as a replica catching up, therefore
+ * delays the small writes of other persistence IDs by at most one large write.
  *
  * <p>The writes of a persistence ID keep their order, and other work, such as a recovery, runs
  * after all writes submitted before it. When the queue is full, a limited number of further tasks

@@ -19,7 +19,13 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 
-/** Reads the files that {@link WriteAheadLog} writes. */
+/**
+ * Reads the local journal's write-ahead files ({@link WriteAheadLog}), for recovery and inspection.
+ * These files hold copies of recent writes that may not have been flushed in their own logs yet.
+ *
+ * <p>An unreadable write is reported as damage only if a later write proves that it had been
+ * flushed. Otherwise, it is treated as interrupted by a crash.
+ */
 public final class WriteAheadReader {
   /**
    * One write, with the place in the segment where it belongs.

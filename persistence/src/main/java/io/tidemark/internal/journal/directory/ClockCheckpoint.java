@@ -5,11 +5,13 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * What a node remembers about its clock across restarts. A single node pauses time-based deletion
- * for a while after its clock has jumped ahead. The checkpoint lets it notice a jump that happened
- * while it was down, and continue a pause instead of starting it again.
+ * What a node remembers about its clock across restarts. The node of a single-node cluster has no
+ * other clock to compare with, so it pauses time-based retention for a while after its clock has
+ * jumped ahead, instead of deleting records too early. The checkpoint lets it notice a jump that
+ * happened while it was down, and continue a pause instead of starting it again.
  *
- * @param trustedTimeMs the time without any jump that is not accepted yet, in ms since the epoch
+ * @param trustedTimeMs the wall-clock time minus any jump that the node does not trust yet, in ms
+ *     since the epoch
  * @param pausedMs how long the node has run with deletion paused; 0 if there is no pause
  */
 public record ClockCheckpoint(long trustedTimeMs, long pausedMs) {

@@ -15,13 +15,13 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Lists the folders of all logs in a journal, one per line. Without this list, a log whose folder
- * was removed by hand would look like a new log, and its replica would look complete. A second line
- * with an exclamation mark before the name says that a flush of the log has failed. That log may
- * lack acknowledged entries.
+ * Maintains a text file that lists the folders of all logs in the local journal, one per line.
+ * Without this list, a log whose folder was removed by hand would look like a new log, and the loss
+ * of its records would go unnoticed. If a flush fails, the folder is listed again as {@code !name},
+ * which means that the log may lack acknowledged entries.
  *
- * <p>Names are not flushed. If a power loss removes some, the next start adds them again from the
- * existing folders.
+ * <p>The file is not flushed when a new folder is added. If a power loss removes such lines, the
+ * next start adds them again from the existing folders.
  */
 public final class LogFolderManifest {
   /**

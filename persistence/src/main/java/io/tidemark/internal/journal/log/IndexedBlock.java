@@ -11,12 +11,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The part of a segment that contains a record offset, according to the segment's index. Reading
- * only this block is what makes loading one event of an entity cheap.
+ * A small byte range of a journal segment file that, according to the file's index, contains the
+ * record at a given offset. Reading only this range makes it cheap to load a single record, such as
+ * one event of an entity.
  *
- * <p>Invariant: a batch is returned only if the block's checksums are right, and the log's state
- * confirms that the batch was neither truncated nor replaced. A wrong index therefore costs only
- * time.
+ * <p>Invariant: a batch is returned only if its checksums are right, and the log's state confirms
+ * that it was neither truncated nor replaced by compaction. If the index is wrong, the caller gets
+ * no batch and falls back to a slower read.
  */
 record IndexedBlock(Segment segment, IndexRow row) {
 

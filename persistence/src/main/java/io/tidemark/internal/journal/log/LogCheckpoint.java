@@ -19,10 +19,11 @@ import java.util.zip.CRC32C;
  * lets recovery skip the entries before it.
  *
  * @param deleted highest deleted sequence number; 0 if none is deleted
- * @param durable an unreadable entry up to here is damage, and never an unfinished write; also the
- *     highest sequence number of a log whose segments are all deleted
- * @param position the log's end in its last segment at that time; a recovery reads from there on. 0
- *     if the entry was acknowledged but may be lost
+ * @param durable the sequence number up to which entries must exist, so that an unreadable entry is
+ *     damage rather than an interrupted write. It also preserves the highest sequence number after
+ *     all segment files have been deleted
+ * @param position the byte position in the last segment file at which recovery starts to read; 0 if
+ *     the entries up to {@code durable} were acknowledged but may have been lost
  * @param salt the random number that identifies that segment
  */
 public record LogCheckpoint(long deleted, long durable, long position, int salt) {

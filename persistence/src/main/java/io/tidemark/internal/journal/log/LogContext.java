@@ -13,9 +13,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Holds the resources that all {@link SegmentLog}s of a storage directory share: segment size
- * settings, file handles, metrics, write-ahead files and the background executor. It also lets many
- * new logs share one flush of their parent directory. This class is thread-safe.
+ * Holds the resources that the logs of all persistence IDs ({@link SegmentLog}) in a storage
+ * directory share: segment size settings, file handles, metrics, write-ahead files and the
+ * background executor. It also lets many new logs share one flush of their parent directory. This
+ * class is thread-safe.
  */
 final class LogContext {
   private final Path folder;

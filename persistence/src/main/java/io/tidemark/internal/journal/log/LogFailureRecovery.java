@@ -9,8 +9,9 @@ import java.nio.file.Path;
 import org.slf4j.Logger;
 
 /**
- * Runs {@link LogRecovery} when a {@link SegmentLog} is first opened, and again after an I/O error.
- * In the second case, it first restores entries from the write-ahead files.
+ * Finds the valid end of one persistence ID's journal files, using {@link LogRecovery}, when that
+ * log is first opened, and again after an I/O error. In the second case, it first restores entries
+ * from the write-ahead files, which hold copies of recent writes.
  *
  * <p>It also records on disk when acknowledged entries may have been lost, because after a restart
  * the shortened log would otherwise look complete. Callers hold the log's lock.

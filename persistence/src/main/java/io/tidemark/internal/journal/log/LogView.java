@@ -18,9 +18,9 @@ import java.util.NavigableMap;
  *
  * @param segments the segments by first sequence number; shared with the log, which may delete
  *     segments meanwhile
- * @param deleted entries up to here are hidden
- * @param upTo the last visible entry
- * @param failures is told when a rebuilt index cannot be stored
+ * @param deleted the highest deleted sequence number; entries up to it are hidden
+ * @param upTo the sequence number of the last visible entry
+ * @param failures receives the error if a read rebuilds a segment's index and cannot store it
  */
 public record LogView(
     String persistenceId,

@@ -6,8 +6,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Buffers outside the heap, into which the kernel reads segments without a further copy.
- * Thread-safe.
+ * Pools a few direct buffers for reading the journal's segment files, which avoids the extra copy
+ * that the JDK makes for heap buffers. When all are in use or direct memory is scarce, a reader
+ * gets a heap buffer instead. This class is thread-safe.
  */
 final class ReadBufferPool {
   /** Enough for the usual largest event with its headers. */

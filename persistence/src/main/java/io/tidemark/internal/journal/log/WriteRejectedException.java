@@ -3,8 +3,8 @@ package io.tidemark.internal.journal.log;
 import java.io.IOException;
 
 /**
- * The log rejected a write without attempting it. Nothing of the write is in the log, and it was
- * never acknowledged.
+ * Thrown when the local journal rejects a write before attempting it. Unlike after an I/O error,
+ * the outcome is certain: no part of the write is in the log.
  */
 public final class WriteRejectedException extends IOException {
   private static final long serialVersionUID = 1L;

@@ -17,8 +17,9 @@ import java.util.Deque;
 import java.util.concurrent.Executor;
 
 /**
- * Streams the events of one persistence ID. It holds one page of events at a time, and reads the
- * next page when that one has been consumed.
+ * The Akka Streams source behind the local journal's {@code eventsByPersistenceId} and {@code
+ * currentEventsByPersistenceId} queries. To bound its memory, it reads at most 256 events from disk
+ * at a time, and continues only when those have been consumed.
  */
 public final class EventsByPersistenceIdSource extends GraphStage<SourceShape<EventEnvelope>> {
   private static final int PAGE_EVENTS = 256;

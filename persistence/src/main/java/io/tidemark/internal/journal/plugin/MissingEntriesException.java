@@ -3,8 +3,9 @@ package io.tidemark.internal.journal.plugin;
 import io.tidemark.internal.log.LogDamage;
 
 /**
- * A log ends before its newest snapshot. Either somebody removed its folder, or restored an older
- * copy.
+ * Thrown during a persistent actor's recovery if its journal ends at a lower sequence number than
+ * its snapshot, which means that events have been lost. This happens if the journal's folder was
+ * removed or replaced with an older copy.
  */
 final class MissingEntriesException extends IllegalStateException implements LogDamage {
   private static final long serialVersionUID = 1L;

@@ -11,8 +11,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A segment file of which any part may be damaged, for reading what is left. Pages that the disk
- * cannot read appear as zeros, and so does a missing file.
+ * Reads what is left of a possibly damaged segment file of the journal, so that a repair can
+ * salvage the intact entries. Instead of failing the read, pages that the disk cannot read appear
+ * as zeros, and so does a missing file.
  */
 public final class DamagedSegment extends Segment {
   private static final int PAGE = 4096;

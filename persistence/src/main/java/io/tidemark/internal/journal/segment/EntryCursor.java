@@ -5,7 +5,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** Iterates over the entries of a segment, and checks each entry's checksum. */
+/**
+ * Iterates over the entries (serialized events) in one segment file of the local journal, and
+ * verifies each entry's checksum.
+ */
 public final class EntryCursor {
   private static final int CHUNK = 128 * 1024;
   private static final int LITTLE = 4 * 1024;

@@ -18,9 +18,10 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 
 /**
- * Stores a segment's {@link SparseIndex} in a file beside it. The file is only a cache: if it is
- * missing, outdated or damaged, the first read rebuilds it from the segment. It contains no keys or
- * values, and is deleted with its segment.
+ * Stores the {@link SparseIndex} of a journal segment file, which maps sequence numbers and offsets
+ * to byte positions, in a second file. The index file is only a cache: if it is missing, outdated
+ * or damaged, the first read rebuilds it from the segment. It contains no keys or values, and is
+ * deleted with its segment.
  */
 public final class IndexFile {
   private static final Logger LOG = EscapingLogger.of(IndexFile.class);

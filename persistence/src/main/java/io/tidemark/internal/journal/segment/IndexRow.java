@@ -5,8 +5,9 @@ import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import java.nio.ByteBuffer;
 
 /**
- * One row of a segment's {@link SparseIndex}. It describes either a run of whole entries, or one
- * {@link RecordSlice} of a large entry.
+ * One row of the index ({@link SparseIndex}) that locates records in a segment file of the journal.
+ * A row points either to a run of consecutive entries (persisted events), or to a slice, which is a
+ * part of one large entry that has its own checksum and can be read separately.
  *
  * @param sequenceNr the sequence number of the first entry
  * @param position the position of that entry in the segment

@@ -12,8 +12,9 @@ import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 
 /**
- * The file for a log's next segment. Another thread creates, zeros and flushes it while the current
- * segment fills up. The writer then only writes the header and does not wait for the zeros.
+ * Prepares a log's next segment file in the background while the current one fills up. Segment
+ * files are filled with zeros in advance to make later flushes faster, and doing that on the
+ * journal's writer thread would delay writes.
  *
  * <p>This is an optimization: if the file is not ready, the writer creates one itself. An unused
  * file is deleted when the log is opened.

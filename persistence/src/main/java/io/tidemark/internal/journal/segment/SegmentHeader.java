@@ -15,11 +15,13 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * The header of a segment file.
+ * The header at the start of each segment file of the local journal. It tells recovery where the
+ * file belongs in the sequence of a persistence ID's events, and how to verify the file's entries.
  *
  * @param firstSequenceNr one above the last entry before this segment; also part of the file's
  *     name. The first entry can be higher, because rejected events use sequence numbers too
- * @param durableSequenceNr everything up to here was flushed when the segment was created
+ * @param durableSequenceNr the sequence number up to which the log had been flushed when the
+ *     segment was created
  * @param capacity maximum size of the file
  * @param salt random number, part of each entry's checksum, so that bytes of another file are never
  *     a valid entry

@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A pool of direct buffers. An event is serialized into such a buffer and written from it. Buffers
- * above 4 MiB are heap buffers, as are all buffers when the pool is exhausted or direct memory is
- * scarce.
+ * Pools the direct buffers into which the local journal serializes events, so that they can be
+ * written to disk without another allocation or copy. Buffers above 4 MiB are heap buffers, as are
+ * all buffers when the pool is exhausted or direct memory is scarce.
  */
 public final class WriteBufferPool {
   private static final int SMALLEST = 4 * 1024;

@@ -19,7 +19,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
-/** Stores each snapshot in a file that is named by sequence number and timestamp. */
+/**
+ * Saves, lists, reads and deletes the snapshot files of persistent actors on the node's disk. Each
+ * persistence ID has a folder, with one checksummed file per snapshot that is named by sequence
+ * number and timestamp. A file is written under a temporary name and then renamed, so that readers
+ * do not see a snapshot in progress.
+ */
 public final class SnapshotFiles {
   /** Identifies a snapshot; the timestamp is in milliseconds since the epoch. */
   public record Key(long sequenceNr, long timestamp) {

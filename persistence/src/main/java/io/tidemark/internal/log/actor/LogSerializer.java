@@ -13,7 +13,10 @@ import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** Connects Akka's serialization to the codecs of log events and log snapshots. */
+/**
+ * The Akka serializer for the events and snapshots of replicas' event-sourced logs. It delegates to
+ * {@code LogEventCodec} and {@code LogStateCodec}, which define the binary formats.
+ */
 public final class LogSerializer extends SerializerWithStringManifest
     implements ByteBufferSerializer, PayloadChecksum {
   /** Akka stores this ID with all data that the serializer wrote. Never change it. */

@@ -11,9 +11,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Takes a snapshot of a log's state when the node stops gracefully. Without it, the next start
- * would read up to a whole snapshot interval of each log. The log's actor cannot do this as it
- * stops, because it is stopped together with its parent and gets no message first.
+ * Takes a snapshot of the state of a replica's log when the node stops gracefully. Without it, the
+ * next start would have to replay all events since each log's last periodic snapshot. The log's
+ * actor cannot do this as it stops, because it is stopped together with its parent and gets no
+ * message first.
  */
 final class ShutdownSnapshot {
   /** Replaying less than this at the next start is cheaper than a snapshot. */

@@ -6,11 +6,12 @@ package io.tidemark.internal.log.compaction;
  * limits with few records.
  *
  * @param map memory for keys. If they do not fit, the pass reads the log several times
- * @param marks memory for the bit set of superseded records. If it is used up, the next pass
- *     continues
+ * @param marks memory for the bit set of superseded records. If it is used up, the remaining
+ *     records are left for the next pass
  * @param read size of one read, which is one step of the pass. From 512 KiB on, each buffer can
  *     start a cycle of the G1 collector
- * @param event size of one write; producers may wait for it
+ * @param event the size of the compacted batches in one journal event. Producers' appends may have
+ *     to wait while such an event is written
  * @param batch size of a merged batch before compression
  */
 public record CleanerSizes(int map, int marks, int read, int event, int batch) {

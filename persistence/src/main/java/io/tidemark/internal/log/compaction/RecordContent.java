@@ -7,11 +7,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Tells the application's data apart from the records that Tidemark writes for itself into the logs
- * of the journal and of state machines. Tidemark overwrites its own records all the time, so a log
- * would be rewritten at every erasure deadline if they counted as deleted data.
+ * Classifies a record for log compaction as application data, stored replies to commands, or
+ * Tidemark's own bookkeeping in the topics of the replicated journal and of state machines.
  *
- * <p>Any key that is not listed here counts as data, so a new kind of record is erased in time.
+ * <p>Overwritten application data must be erased from disk within {@code max.compaction.lag.ms},
+ * which requires rewriting the log. Bookkeeping records are overwritten all the time, and should
+ * not force such a rewrite. Any key that is not listed here counts as application data, so a new
+ * kind of record is erased in time.
  */
 enum RecordContent {
   /** Includes timers, messages and idempotency keys, which contain commands or replies. */

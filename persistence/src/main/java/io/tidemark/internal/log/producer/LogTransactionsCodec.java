@@ -11,7 +11,11 @@ import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 import org.pcollections.TreePVector;
 
-/** Encodes the {@link LogTransactions} of a log's snapshot. */
+/**
+ * Encodes and decodes the open and finished transactions of a replica's log ({@link
+ * LogTransactions}) as part of the log's snapshot, so that they are known after a restart without
+ * reading all records.
+ */
 public final class LogTransactionsCodec {
   private static final int OPEN_BYTES = 2 + 8;
   private static final int MARKER_BYTES = 2 + 4 + 8 + 8;

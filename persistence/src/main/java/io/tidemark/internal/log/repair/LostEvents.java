@@ -17,10 +17,11 @@ import java.util.List;
  *
  * <p>The events cannot simply be copied, because each replica groups the same batches into
  * different events. The fetched batches are therefore spread over the lost sequence numbers, and
- * any sequence number left over gets a harmless high watermark checkpoint.
+ * any sequence number left over is filled with an event that only records a high watermark.
  *
- * <p>Invariant: each batch stays between the same two points of the log's {@link OffsetIndex}, so
- * the existing {@link LogState} also describes the repaired journal.
+ * <p>Invariant: each batch stays between the same two entries of the sparse index from offsets to
+ * events ({@link OffsetIndex}), so the existing {@link LogState} also describes the repaired
+ * journal.
  */
 public final class LostEvents {
   /** An event of this size takes no more batches, unless it is the last one of its span. */

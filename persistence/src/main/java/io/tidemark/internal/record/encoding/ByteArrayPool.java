@@ -1,6 +1,9 @@
 package io.tidemark.internal.record.encoding;
 
-/** A pool of arrays. Reused arrays need not be zeroed or garbage-collected. */
+/**
+ * Lends out byte arrays for reuse, which avoids the cost of allocating, zeroing and
+ * garbage-collecting a large array for each use.
+ */
 public interface ByteArrayPool {
 
   /** Returns an array of at least this size, with arbitrary content. */

@@ -4,8 +4,9 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Combines CRC32C checksums. The checksum of two adjacent parts follows from their checksums and
- * the length of the second part.
+ * Computes the CRC32C of two adjacent byte ranges from their separate checksums and the length of
+ * the second range. The journal can thus reuse the checksum of a large record batch instead of
+ * reading the batch again.
  *
  * <p>A checksum is a polynomial over GF(2) modulo Castagnoli's polynomial, with reflected bits: the
  * highest bit is the coefficient of x⁰. Each following byte multiplies the polynomial by x⁸.

@@ -1,6 +1,9 @@
 package io.tidemark.internal.record.encoding;
 
-/** Computes the encoded size of a text without encoding it. */
+/**
+ * Computes how many bytes a string takes in UTF-8 without encoding it, so that a record's size can
+ * be calculated without allocating a temporary array.
+ */
 public final class Utf8Length {
   private Utf8Length() {}
 

@@ -8,8 +8,9 @@ import io.tidemark.internal.security.SecuritySettings;
  * The credentials, protocol versions and cluster identity that an actor system presents in the
  * handshake of each of Tidemark's TCP connections.
  *
- * @param self its address
- * @param certificates null without TLS
+ * @param self the address of this actor system
+ * @param certificates the source of this side's TLS keys and certificates, or null if TLS is
+ *     disabled
  */
 public record HandshakeCredentials(
     String self,

@@ -18,8 +18,9 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /**
- * Mutual TLS 1.3 with the keys of Artery's engine provider. Each connection asks the provider
- * again, so it gets rotated certificates as Artery does.
+ * Sets up mutual TLS 1.3 for Tidemark's own TCP connections. It uses the {@code SSLEngineProvider}
+ * of Akka's remoting (Artery), so no separate keys have to be configured. Each new connection asks
+ * the provider again, and thus picks up rotated certificates just as Artery does.
  */
 public final class MutualTls {
   private static final String PROVIDER = "akka.remote.artery.ssl.ssl-engine-provider";

@@ -4,7 +4,11 @@ import com.typesafe.config.Config;
 import io.tidemark.internal.settings.SettingsReader;
 import java.util.Locale;
 
-/** The ports that Tidemark opens beside the actor system's own. */
+/**
+ * The TCP ports that a node opens for Tidemark's own protocol, in addition to Akka's remoting port:
+ * for records between nodes, for detecting a crashed process, and for clients outside of the
+ * cluster. Each is configured below {@code tidemark.ports}.
+ */
 public enum PortKind {
   /** For records between nodes. */
   DATA,

@@ -4,13 +4,13 @@ import io.tidemark.common.BackupCheckResult;
 import java.util.List;
 
 /**
- * The result of reading all backups in a store.
+ * The result of verifying that the backups in an object store are complete and readable.
  *
  * @param backups how many were checked
  * @param objects how many objects with records were read
  * @param bytes their total size
- * @param problems each names an object that is damaged or missing; at most {@value #MAX_PROBLEMS}.
- *     Empty when every backup can be restored
+ * @param problems up to {@value #MAX_PROBLEMS} messages that each name a damaged or missing object;
+ *     empty if every backup can be restored
  */
 public record BackupCheck(int backups, long objects, long bytes, List<String> problems)
     implements BackupCheckResult {

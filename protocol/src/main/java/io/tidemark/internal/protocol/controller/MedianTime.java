@@ -2,10 +2,11 @@ package io.tidemark.internal.protocol.controller;
 
 /**
  * The median of the nodes' wall clocks, in milliseconds since the epoch. The controller returns it
- * with each heartbeat response, so that a node can tell whether its own clock is wrong. The
- * earliest and the latest time differ only if there is no single median.
+ * with each heartbeat response, so that a node can tell whether its own clock is wrong. The median
+ * is given as a range, whose ends differ only if there is no single middle value.
  *
- * @param clocks how many were compared; 0 when the controller has heard too few
+ * @param clocks the number of clocks that were compared, or 0 if too few nodes have reported their
+ *     time
  */
 public record MedianTime(long earliestMs, long latestMs, int clocks) {
   public static final MedianTime NONE = new MedianTime(0, 0, 0);

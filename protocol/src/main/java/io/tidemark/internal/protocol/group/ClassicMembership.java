@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 /**
  * What a member of Kafka's classic group protocol declared about itself in its JoinGroup request.
  *
- * @param id see {@link ClassicMemberIds}
+ * @param id the member ID that the coordinator has assigned (see {@link ClassicMemberIds})
  * @param rebalanceTimeoutMs how long the others wait for it in a rebalance
  * @param protocols the assignors that it supports, with its favourite first
  */

@@ -8,9 +8,10 @@ import java.util.stream.Stream;
 
 /**
  * The subscription and settings that a Kafka consumer declares under the group protocol of KIP-848.
- * In a heartbeat, the last four components are null or −1 if they have not changed.
+ * In a heartbeat, the rebalance timeout, the assignor, the topics and the pattern are null or −1 if
+ * they have not changed.
  *
- * @param instanceId empty unless it is static (KIP-345)
+ * @param instanceId the {@code group.instance.id} of a static member (KIP-345); otherwise empty
  * @param rebalanceTimeoutMs how long it may take to revoke partitions
  * @param assignor the name of the assignor that it wants; empty for the default
  * @param topics the topics that it subscribes to by name

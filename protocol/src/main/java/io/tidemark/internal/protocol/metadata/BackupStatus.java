@@ -5,10 +5,12 @@ import io.tidemark.common.ContinuousBackupStatus;
 /**
  * The state of a cluster's continuous backup. Times are in ms since the epoch.
  *
- * @param sinceMs when backups were switched on; 0 while they are off
+ * @param sinceMs when backups were enabled, or 0 while they are disabled
  * @param lastCompleteMs the instant of the last complete backup; 0 for none
- * @param overdueMs a higher age in ms means that backups have stopped
- * @param holdMs how long the last complete backup has held all commits, in ms
+ * @param overdueMs the age of the last complete backup, in ms, above which backups are reported as
+ *     overdue
+ * @param holdMs for how many ms the last complete backup paused commits in order to get consistent
+ *     offsets across all partitions
  * @param problem why backups fail, or what the last one lacks; empty when all is well
  */
 public record BackupStatus(

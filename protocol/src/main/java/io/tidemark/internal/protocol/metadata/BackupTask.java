@@ -7,13 +7,15 @@ import java.util.UUID;
 /**
  * Describes an operation that an operator asks the controller to perform on backups: take, list,
  * verify or restore them, or cancel a restore. These can outlast a request timeout, so the client
- * repeats its request until the task is done.
+ * polls by sending the same task again until it is done.
  *
- * @param url the store; empty for the cluster's own
- * @param clusterId whose backup to restore; null when the store leaves no choice
+ * @param url the URL of the object store, or empty for the store that the cluster is configured
+ *     with
+ * @param clusterId the cluster whose backup to restore; may be null if the store's content makes
+ *     that unambiguous
  * @param timeMs restores the last backup at or before this time, in ms since the epoch
  * @param topic the only topic to restore; empty for the whole cluster
- * @param newName the name of its copy
+ * @param newName the name under which that single topic is restored
  */
 public record BackupTask(
     Kind kind, String url, @MayBeNull UUID clusterId, long timeMs, String topic, String newName) {

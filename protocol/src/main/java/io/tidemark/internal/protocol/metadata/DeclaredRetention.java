@@ -3,9 +3,12 @@ package io.tidemark.internal.protocol.metadata;
 /**
  * The minimum times for which the application's code wants the events and idempotency keys of one
  * state machine type to be kept. Nodes may declare different times during a rolling deployment, so
- * {@link StateMachineHosts} combines them.
+ * the controller applies the longest ones (see {@link StateMachineHosts}).
  *
- * @param version the type's version in that release
+ * @param version the version of the state machine type in the code that declares these times
+ * @param eventsMs how long events are kept
+ * @param idempotencyMs how long the keys that callers attach to commands are remembered in order to
+ *     detect duplicates
  */
 public record DeclaredRetention(int version, long eventsMs, long idempotencyMs) {
   public static final DeclaredRetention NONE = new DeclaredRetention(0, 0, 0);

@@ -13,7 +13,11 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** The records of the metadata log. Applying them in order gives the {@code MetadataImage}. */
+/**
+ * A change to the cluster's metadata, such as a new topic or a new partition leader, as the
+ * controller writes it to the quorum's log. Each node applies these records in order to build its
+ * in-memory view of the metadata, the {@code MetadataImage}.
+ */
 public sealed interface MetadataRecord {
 
   /**

@@ -2,13 +2,14 @@ package io.tidemark.internal.protocol.metadata;
 
 /**
  * What the controller remembers about a node in order to place replicas and quorum voters, such as
- * whether the node is being drained or its disk is full. Unlike a broker's registration, this state
- * survives restarts of the node.
+ * whether the node is being drained (emptied before its removal) or its disk is full. Unlike a
+ * broker's registration, this state survives restarts of the node.
  *
- * @param lost whether the node has been down for so long that other nodes take its replicas and its
- *     vote
- * @param takesVoteOf the voter whose place this node is to take; its own ID after it lost its vote
- *     with its directory; {@link #NOBODY} otherwise
+ * @param lost whether the node has been down for so long that its replicas and its place as a voter
+ *     are given to other nodes
+ * @param takesVoteOf the ID of the voter that this node is to replace in the quorum. It is the
+ *     node's own ID if the node was a voter and has lost its storage directory, and {@link #NOBODY}
+ *     if there is no voter to replace
  */
 public record NodeState(Mode mode, boolean lost, Disk disk, int takesVoteOf, Vote vote) {
   public static final int NOBODY = -1;

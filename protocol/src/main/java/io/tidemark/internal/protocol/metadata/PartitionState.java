@@ -11,11 +11,12 @@ import java.util.List;
  * @param isr in-sync replicas
  * @param elr eligible leader replicas (KIP-966): they left the ISR while its size was at or below
  *     min ISR, so they have all committed records
- * @param leader −1 for none
+ * @param leader the leader's broker ID, or −1 if there is no leader
  * @param leaderEpoch increases when a leader is elected or confirmed
  * @param partitionEpoch increases with every change
- * @param recovering whether the leader was elected uncleanly and has not recovered yet. Between a
- *     forced recovery and the next election: whether the survivor may never have had the records
+ * @param recovering whether the leader was elected uncleanly and has not recovered yet. After an
+ *     operator has forcibly recovered the controller quorum from a surviving node, and until the
+ *     next election, it instead says whether that node may never have had the partition's records
  * @param adding replicas that the current reassignment adds (KIP-455)
  * @param removing replicas that it removes
  * @param offline replicas whose logs failed while their brokers run (KIP-112). They are in no ISR

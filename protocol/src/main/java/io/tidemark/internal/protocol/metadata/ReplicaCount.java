@@ -5,7 +5,8 @@ package io.tidemark.internal.protocol.metadata;
  * small cluster gain replicas as nodes join. They do not apply to pinned partitions, whose replicas
  * an operator has chosen.
  *
- * @param initial their number at the topic's creation; a drain never leaves fewer
+ * @param initial the number of replicas at the topic's creation. Moving the replicas off a node in
+ *     order to remove it never leaves fewer
  * @param wanted the controller adds replicas up to this number, when there are nodes for them
  */
 public record ReplicaCount(int initial, int wanted) {

@@ -7,10 +7,12 @@ import java.util.UUID;
  * A node's {@code tidemark.restore} settings, which tell a new cluster which backup to restore.
  * Each node sends them when it registers, so that the controller can check that all nodes agree.
  *
- * @param clusterId whose backup to restore; {@link #NO_CLUSTER} if the store leaves no choice
- * @param timeMs in ms since the epoch; {@link Long#MAX_VALUE} for the latest backup
- * @param drill whether this is a restore drill, whose own backups later restores ignore until it is
- *     finished
+ * @param clusterId the cluster whose backup to restore; may be {@link #NO_CLUSTER} if the store's
+ *     content makes that unambiguous
+ * @param timeMs the point in time to restore, in ms since the epoch, or {@link Long#MAX_VALUE} for
+ *     the latest backup
+ * @param drill whether the restore is only a test. Later restores ignore the test cluster's own
+ *     backups until an operator finishes this restore
  */
 public record RestoreOrder(String url, UUID clusterId, long timeMs, boolean drill) {
   public static final UUID NO_CLUSTER = new UUID(0, 0);

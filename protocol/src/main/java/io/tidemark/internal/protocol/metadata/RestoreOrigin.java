@@ -9,11 +9,12 @@ import java.util.UUID;
  * so one object store can hold the backups of several related clusters. This record is included in
  * backups, so that the next restore can tell which cluster succeeded which.
  *
- * @param root the first of its ancestors
+ * @param root the ID of the original cluster with which the chain of restores began
  * @param parent the cluster whose backup was restored
- * @param sinceMs when, in ms since the epoch
- * @param replaced the last backup, at that time, of each cluster with this root
- * @param order the nodes' settings at that time
+ * @param sinceMs the time of the restore, in ms since the epoch
+ * @param replaced the latest backup that each cluster with the same root had at the time of the
+ *     restore
+ * @param order the {@code tidemark.restore} settings that the nodes had for the restore
  * @param paused whether side effects such as timers, jobs and outboxes wait for the operator to
  *     finish the restore
  */

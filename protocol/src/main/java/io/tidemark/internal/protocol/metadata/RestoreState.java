@@ -8,11 +8,16 @@ import java.util.UUID;
  * The progress of the current or most recent restore from a backup. It is stored in the metadata
  * log, so that a new controller can continue the restore after a failover.
  *
- * @param url the store; empty for the cluster's own
- * @param askedMs the time that the operator has asked for, by which a repeated call is recognised
- * @param copy {@link TopicCopy#NONE} when the whole cluster is restored
- * @param tiers whether the old records of tiered topics stay in a store
- * @param fencedBelow lower producer IDs were given before the backup's cluster was restored here
+ * @param url the URL of the object store, or empty for the store that the cluster is configured
+ *     with
+ * @param askedMs the point in time that the operator asked to restore. It lets the controller
+ *     recognize a retry of the same request
+ * @param copy the single topic to restore and its new name, or {@link TopicCopy#NONE} if the whole
+ *     cluster is restored
+ * @param tiers whether the old records of tiered topics stay in the object store instead of being
+ *     downloaded to the replicas
+ * @param fencedBelow producer IDs below this value were issued before the restore, so writes with
+ *     them are rejected
  */
 public record RestoreState(
     Phase phase,

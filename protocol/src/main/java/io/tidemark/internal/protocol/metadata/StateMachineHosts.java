@@ -9,13 +9,14 @@ import java.util.UUID;
  * deletes data that another release still needs.
  *
  * <p>The record outlives the type's topic. If the type is removed and created again, its revisions
- * can therefore start above all earlier ones.
+ * (the numbers that order the changes of its state machines) can therefore start above all earlier
+ * ones.
  *
  * @param removals how often a topic of this name was removed
- * @param newest the longest times that the highest version has ever declared, which are kept so
- *     that neither a rollback nor an outage shortens them
- * @param hosts the declaring processes; those that are no longer registered stay until the next
- *     change
+ * @param newest the longest retention times that the highest version of the type has ever declared.
+ *     They are kept so that neither a rollback nor an outage shortens retention
+ * @param hosts the node processes that have started the type, each with its declared times. A
+ *     process that has exited stays listed until this record next changes
  */
 public record StateMachineHosts(int removals, DeclaredRetention newest, List<Host> hosts) {
   public static final StateMachineHosts NONE =

@@ -4,18 +4,24 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A cluster's right to write to its folder in the object store that holds its backups.
+ * The part of the cluster's metadata that says whether the cluster may write to its backup folder
+ * in the object store.
  *
  * <p>A cluster that is started from cloned disks has the same ID as the original, and would
- * overwrite the original's backups. To detect this, the controller writes fencing tokens to the
- * folder, and commits each token in this record first. A token in the store that is unknown here
- * must therefore come from another cluster with the same ID.
+ * overwrite the original's backups. To detect this, the controller claims the folder by writing
+ * fencing tokens to it, and commits each token in this record first. A token in the store that is
+ * unknown here therefore points to another cluster with the same ID.
  *
- * @param marks the last fencing token of each recent term, oldest first
- * @param processes the processes that may write, by the lower halves of their incarnation IDs. A
- *     clone runs in other processes
- * @param addresses a hash of each node's ID and address when the processes were admitted
- * @param rival an address of a fenced cluster that also wants the folder; empty for none
+ * @param marks the last token of each controller process that has recently claimed the folder,
+ *     oldest first. A token consists of the process's ID and an increasing number
+ * @param processes the node processes that may write to the folder, each identified by 64 bits of
+ *     the random ID that it chose at startup. A clone's processes have other IDs, so they do not
+ *     inherit this permission
+ * @param addresses a hash of each node's ID and address at the time when that permission was given
+ * @param standing whether this cluster operates normally, may have forgotten its latest tokens in a
+ *     forced recovery of the controller quorum, or has lost the folder to another cluster
+ * @param rival the address of a node in another cluster with the same ID that wants the folder but
+ *     is locked out of it; empty if there is none
  */
 public record StoreOwnership(
     List<FencingToken> marks,

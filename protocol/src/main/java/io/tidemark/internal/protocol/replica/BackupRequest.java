@@ -8,10 +8,11 @@ import io.tidemark.internal.record.encoding.NewerFormatException;
 
 /**
  * A step that the controller asks a replica to perform during a backup or a restore. For example,
- * it briefly pauses the leaders' high watermarks to get offsets that are consistent across
- * partitions, and then has the leaders upload their records up to those offsets.
+ * the controller briefly pauses the leaders' high watermarks to get offsets that are consistent
+ * across partitions, and then has the leaders upload their records up to those offsets.
  *
- * @param value the maximum pause in ms for {@code HOLD}, or the end offset for {@code UPLOAD}
+ * @param value the maximum duration in ms if the request pauses the high watermark ({@code HOLD}),
+ *     or the offset up to which to upload ({@code UPLOAD})
  */
 public record BackupRequest(PartitionId partition, int leaderEpoch, Kind kind, long value)
     implements ReplicaRequest<BackupResponse> {

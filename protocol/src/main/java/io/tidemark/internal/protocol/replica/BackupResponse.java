@@ -4,14 +4,16 @@ import io.tidemark.common.ErrorCode;
 import java.nio.ByteBuffer;
 
 /**
- * A replica's response to a {@link BackupRequest}, with the current offsets of its log.
+ * A replica's response to a {@link BackupRequest}, with which the controller coordinates a backup
+ * or a restore. It contains the current offsets of the replica's log.
  *
  * @param message the reason for an error, or for a failed upload; otherwise empty
  * @param startOffset for an upload, the first offset on the leader's disk
- * @param endOffset includes the records that wait for the disk. After an upload request, it is the
- *     end of the uploaded records
+ * @param endOffset the log end offset, including records that are still being written to disk. In
+ *     response to an upload request, it is the end of the uploaded records
  * @param sealed whether the leader rejects writes because of a restore
- * @param epochs the leader epochs below the high watermark, only after a release
+ * @param epochs the encoded leader epochs below the high watermark. They are sent only when the
+ *     controller ends the brief pause of commits during which it collects a backup's offsets
  */
 public record BackupResponse(
     ErrorCode error,

@@ -10,7 +10,7 @@ import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
  * Asks one replica, leader or follower, to compact its log now. The response is sent when a
  * compaction pass that began after the log's last record has finished, which can take minutes.
  *
- * @param leaderEpoch not checked, because every replica cleans by itself
+ * @param leaderEpoch ignored, because each replica compacts its log independently of the leader
  */
 public record CompactRequest(PartitionId partition, int leaderEpoch)
     implements ReplicaRequest<CompactResponse> {

@@ -11,28 +11,31 @@ import java.util.UUID;
  * A request for the records after an offset (KIP-74, KIP-101, KIP-320, KIP-903). A follower's fetch
  * is also its acknowledgement and its heartbeat.
  *
- * @param replicaId the follower's broker ID; {@link #CONSUMER} for a reader
- * @param brokerEpoch the follower's incarnation, assigned by the controller; −1 for a reader or a
+ * @param replicaId the follower's broker ID; {@link #CONSUMER} for a consumer
+ * @param brokerEpoch the follower's incarnation, assigned by the controller; −1 for a consumer or a
  *     quorum member
  * @param directoryId the directory of a quorum member (KIP-853); null otherwise
  * @param maxWaitMs how long to wait for minBytes; 0 for an immediate answer
  * @param minBytes minimum number of bytes for an answer before maxWaitMs. 0 means that a newer high
- *     watermark alone is enough, which a follower uses while readers wait at it
+ *     watermark alone is enough, which a follower uses while clients are waiting to read from that
+ *     follower
  * @param leaderEpoch the leader epoch that the sender knows; −1 for none
  * @param fetchOffset offset of the first requested record
- * @param ackOffset the follower's durable log end offset, at most fetchOffset; −1 for a reader
+ * @param ackOffset the follower's durable log end offset, at most fetchOffset; −1 for a consumer
  * @param lastFetchedEpoch epoch of the record before fetchOffset; −1 when unknown
- * @param logStartOffset the follower's log start offset; −1 for a reader
+ * @param logStartOffset the follower's log start offset; −1 for a consumer
  * @param maxBytes maximum size of the records; the first batch may exceed it; 0 requests only
  *     offsets
  * @param highWatermark the high watermark that the follower knows, so that the leader can send a
- *     newer one immediately; −1 for a reader
- * @param rack the reader's rack, so that the leader can propose a closer replica (KIP-392); empty
+ *     newer one immediately; −1 for a consumer
+ * @param rack the consumer's rack, so that the leader can propose a closer replica (KIP-392); empty
  *     to read from the leader, and for a follower
- * @param zeroCopy whether the answer may have {@link FetchResponse#regions}. A port of the broker
- *     sets it; it is never sent
- * @param untilRecord whether the answer may exceed maxBytes until it has a record, because some of
- *     Kafka's clients hang at removed offsets. The port for them sets it; it is never sent
+ * @param zeroCopy whether the response may refer to file ranges ({@link FetchResponse#regions})
+ *     instead of containing the records. The receiving broker sets this flag, which is not part of
+ *     the wire format
+ * @param untilRecord whether the response may exceed maxBytes until it contains a record, because
+ *     some Kafka clients hang on batches that compaction has emptied. The broker sets this flag for
+ *     Kafka clients, and it is not part of the wire format
  */
 public record FetchRequest(
     int replicaId,

@@ -11,18 +11,20 @@ import java.util.List;
  * A replica's response to a {@link FetchRequest}. It contains record batches, and the offsets that
  * a follower or consumer needs to track what is committed and to detect a diverging log.
  *
- * @param highWatermark of the answering replica; −1 on an error
+ * @param highWatermark the responding replica's high watermark, or −1 on an error
  * @param lastStableOffset all transactions that began below it have ended; −1 on an error
  * @param logStartOffset −1 on an error
  * @param diverging where the two logs diverge; null when they do not (KIP-595)
  * @param currentLeader the leader that the answering replica knows, so that the client can switch
  *     to it (KIP-951)
- * @param abortedTransactions those with batches in this answer, for a reader of committed records
+ * @param abortedTransactions the aborted transactions with batches in this response, which a {@code
+ *     read_committed} consumer must skip
  * @param preferredReadReplica a closer replica for the reader; −1 for none (KIP-392)
  * @param records whole v2 batches; must never be written to
- * @param regions the batches in their files, instead of {@code records}; only for a request with
- *     {@code zeroCopy}. The client receives them as {@code records}
- * @param cleaned the cleaned part of the log that the records come from
+ * @param regions the file ranges that hold the batches, in place of {@code records} if the request
+ *     allows a zero-copy transfer to the socket. The client receives them as {@code records}
+ * @param cleaned how far the replica has compacted its log, so that the receiver can tell whether
+ *     it may have missed removed records
  * @param archived the part of the log in the object store; only for followers
  */
 public record FetchResponse(

@@ -11,11 +11,12 @@ import java.util.List;
  *
  * @param currentLeader the leader that the answering member knows
  * @param snapshotEnd end offset of this snapshot; −1 on an error
- * @param snapshotEpoch −1 on an error
+ * @param snapshotEpoch the leader epoch of the last record that the snapshot covers, or −1 on an
+ *     error
  * @param voters the voters at the end of the snapshot
  * @param size size of the whole snapshot in bytes
  * @param position position of these bytes in the snapshot
- * @param bytes must never be written to
+ * @param bytes the content of the chunk, which must not be modified
  */
 public record FetchSnapshotResponse(
     ErrorCode error,

@@ -12,7 +12,9 @@ import io.tidemark.internal.log.producer.EarlierProducers;
  * @param endOffset the end offset of that epoch; −1 for none
  * @param logStartOffset the leader's log start offset
  * @param logEndOffset the leader's log end offset
- * @param producers unknown unless {@link OffsetsForLeaderEpochRequest#PRODUCERS} asked for them
+ * @param producers the IDs of the producers that have written to the partition, for a follower that
+ *     never received their batches. They are included only if the request has {@link
+ *     OffsetsForLeaderEpochRequest#PRODUCERS} in place of an epoch
  */
 public record OffsetsForLeaderEpochResponse(
     ErrorCode error,

@@ -9,18 +9,19 @@ import io.tidemark.internal.protocol.TransactionalProducer;
 import java.nio.ByteBuffer;
 
 /**
- * Appends records to a partition.
+ * Asks a partition's leader to append record batches to its log.
  *
- * @param leaderEpoch the only leader epoch in which the records may be written; −1 for any. A
- *     coordinator sets it, because its decisions are valid only in their epoch
- * @param acks the condition for the answer
- * @param batches whole v2 batches with base offset 0; the leader copies them, unless they were
- *     received
+ * @param leaderEpoch the only leader epoch in which the records may be written, or −1 for any.
+ *     Group and transaction coordinators set it, so that a replaced coordinator cannot write
+ *     outdated decisions
+ * @param acks when the leader acknowledges the write
+ * @param batches whole batches in Kafka's v2 format, with base offset 0. The leader copies them
+ *     unless {@code received} is set
  * @param transaction the producer of a transactional batch; null otherwise
- * @param checked whether a port of the leader's process has validated the batch. It is not part of
- *     the wire format
- * @param received whether the batches are in a received frame that only this request uses. The
- *     leader may then change and keep them
+ * @param checked whether the broker's network layer has already validated the batch. It is not part
+ *     of the wire format
+ * @param received whether the batches are in a network buffer that only this request uses, so that
+ *     the leader may modify and keep the buffer
  */
 public record ProduceRequest(
     PartitionId partition,

@@ -16,13 +16,18 @@ import java.nio.ByteBuffer;
  *
  * <p>A client sends commands within a session and gives each a sequence number, so that the leader
  * can recognize a retry and does not run the command twice (M5, M8). Queries need no session.
+ * Replicas also use this request among themselves, for example with the kind {@code VERSION} to
+ * tell the leader which version of the application's code they run.
  *
- * @param session for commands, the offset of the session's first record; for VERSION, the broker
- * @param secret chosen by the client that opens the session, so that no other one can use it
- * @param first the number of the first command, from 0; for VERSION, the version
- * @param position for commands, the client needs no reply below this number any more; for reads,
- *     the replica must have applied all records below this offset
- * @param calls see {@code LengthPrefixedList}
+ * @param session for commands, the session's ID, which is the offset of the record that opened it;
+ *     for {@code VERSION}, the sender's broker ID
+ * @param secret a value that the client chooses when it opens the session, so that no other client
+ *     can use the session
+ * @param first the sequence number of the first command in this batch, counted from 0; for {@code
+ *     VERSION}, the version of the code
+ * @param position for commands, the sequence number below which the client no longer needs replies;
+ *     for queries, the offset up to which the replica must have applied the log before it responds
+ * @param calls the encoded commands or queries, each preceded by its length
  */
 public record SessionRequest(
     PartitionId partition,

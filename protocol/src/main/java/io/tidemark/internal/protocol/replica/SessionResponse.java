@@ -6,13 +6,16 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The replies to the commands or queries of a {@link SessionRequest}.
+ * The replies to a {@link SessionRequest}, which is a batch of commands or queries for the state
+ * machines or the replicated journal of one partition.
  *
- * @param position the replies reflect all records below this offset; for OPEN, the session's ID;
- *     for DELIVER, how many of the first messages are accepted
+ * @param position the log offset below which the replies reflect all records. If the request opened
+ *     a session, this is the session's ID instead. If it delivered messages between state machines,
+ *     this is the number of messages accepted, counted from the first
  * @param message the reason of an error; otherwise empty
- * @param replies to the first calls of the request, as many as fit; see {@link LengthPrefixedList}.
- *     An empty reply to a command says that its time was over: it has not run, and never will
+ * @param replies the length-prefixed replies in the order of the request, as many as fit into the
+ *     response. An empty reply means that the command timed out before it started, and will never
+ *     run
  */
 public record SessionResponse(ErrorCode error, long position, String message, ByteBuffer replies)
     implements ReplicaResponse {

@@ -7,9 +7,12 @@ import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.record.TransactionMarker;
 
 /**
- * Ends a transaction in one partition. The answer comes when the marker is committed.
+ * A transaction coordinator's request to a partition's leader to append the commit or abort marker
+ * that ends a transaction in that partition. The leader responds when the marker is below the high
+ * watermark.
  *
- * @param legacy whether the marker has the epoch of its transaction, and not the next one
+ * @param legacy whether the marker has the same producer epoch as its transaction, as for Kafka
+ *     clients from before KIP-890. Otherwise, the marker has the next higher epoch
  */
 public record WriteMarkerRequest(PartitionId partition, TransactionMarker marker, boolean legacy)
     implements ReplicaRequest<ProduceResponse> {
