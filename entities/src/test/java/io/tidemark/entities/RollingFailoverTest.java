@@ -83,7 +83,7 @@ class RollingFailoverTest {
       start(1, FAILOVER, 2);
 
       start(4, PLAIN, 2);
-      roll(TIDEMARK);
+      rollFailoverOut();
     } finally {
       nodes.discard();
     }
@@ -102,10 +102,28 @@ class RollingFailoverTest {
   /** Each member joins through its neighbour, so Akka compares old and new settings both ways. */
   private void roll(String includes) throws Exception {
     for (int id = 1; id <= 3; id++) {
-      nodes.stop(id);
-      start(id, includes, id % 3 + 1);
+      restart(id, includes);
     }
     awaitAllEntities(4);
+  }
+
+  /**
+   * The singletons move from member 2 to member 3, and then to member 4. Until member 2's removal
+   * margin has passed, member 4 would ask member 2 for that handover, whose new process would
+   * confirm it while the singletons still run on member 3. That fault is in Akka's singleton
+   * manager, on a member without Tidemark, so the deployment has to wait for the margin.
+   */
+  private void rollFailoverOut() throws Exception {
+    restart(1, TIDEMARK);
+    restart(2, TIDEMARK);
+    await("the removal margin passes", () -> log(4).contains("Member removed [" + address(2)));
+    restart(3, TIDEMARK);
+    awaitAllEntities(4);
+  }
+
+  private void restart(int id, String includes) throws Exception {
+    nodes.stop(id);
+    start(id, includes, id % 3 + 1);
   }
 
   private void start(int id, String includes, int seed) throws Exception {
