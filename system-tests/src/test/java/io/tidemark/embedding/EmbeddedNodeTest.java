@@ -317,7 +317,8 @@ class EmbeddedNodeTest {
         .filteredOn(it -> !it.contains("multi-node-testkit"))
         // Every Akka cluster logs this for a peer that has not started yet, or has just stopped.
         .filteredOn(it -> !it.matches("\\[outbound connection to .*StreamTcpException.*"))
-        // Artery logs this if a death watch notification is for a peer that stops at the same moment.
+        // Artery logs this if a death watch notification is for a peer that stops at the same
+        // moment.
         .filteredOn(it -> !it.contains("Reason: SystemMessageDelivery stopped with"))
         .isEmpty();
   }

@@ -27,9 +27,10 @@ import scala.Option;
  *
  * <p>It chooses a queue from the actor's position in the hierarchy. Every descendant of a shard or
  * a singleton manager gets the queue of {@link EntityMailbox}, which withholds messages whenever
- * another node might take the entity over. Cluster Sharding's replicators get a {@link
- * ReplicatorMessageQueue} and singleton managers a {@link RemovalMarginQueue}, both of which adjust
- * Akka's waiting times during a failover. Unrelated actors get Akka's usual queue.
+ * another node might take the entity over. Tidemark's own replicas and the shard coordinators are
+ * exempt. Cluster Sharding's replicators get a {@link ReplicatorMessageQueue} and singleton
+ * managers a {@link RemovalMarginQueue}, both of which adjust Akka's waiting times during a
+ * failover. Unrelated actors get Akka's usual queue.
  *
  * <p>A {@code **} wildcard in {@code akka.actor.deployment} cannot do this. It would override a
  * mailbox that the code has chosen, and Akka refuses it for an actor that uses its parent's

@@ -8,8 +8,8 @@ import io.tidemark.internal.protocol.RequiredPermission;
 import java.util.UUID;
 
 /**
- * A request for the records after an offset (KIP-74, KIP-101, KIP-320, KIP-903). A follower's fetch
- * is also its acknowledgement and its heartbeat.
+ * A request for the records from an offset onwards (KIP-74, KIP-101, KIP-320, KIP-903). A
+ * follower's fetch is also its acknowledgement and its heartbeat.
  *
  * @param replicaId the follower's broker ID; {@link #CONSUMER} for a consumer
  * @param brokerEpoch the follower's incarnation, assigned by the controller; −1 for a consumer or a
