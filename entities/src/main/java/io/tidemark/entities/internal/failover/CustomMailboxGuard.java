@@ -90,7 +90,7 @@ final class CustomMailboxGuard {
 
   /** Suspends the parents of entities that check the lease nowhere, and logs the remedy. */
   void refuseUnprotected() {
-    for (ActorRefWithCell parent : unchecked) {
+    for (ActorRefWithCell parent : Set.copyOf(unchecked)) {
       for (ActorRef child : CollectionConverters.asJava(parent.children())) {
         // A child is listed just before its dispatcher reports it, so ask the dispatcher itself.
         if (EntityTree.isEntity(child)
