@@ -47,7 +47,7 @@ public final class HistoryCommand implements Callable<Integer> {
     long deletedTo = 0;
     do {
       String call = "entity?id=%s&from=%s".formatted(URLEncoder.encode(id, UTF_8), next);
-      page = api.call("GET", call, "events");
+      page = api.request("GET", call, "events");
       page.get("events").forEach(entry -> print("", entry));
       next = page.get("next").asLong();
       deletedTo = Math.max(deletedTo, page.get("deletedTo").asLong());
