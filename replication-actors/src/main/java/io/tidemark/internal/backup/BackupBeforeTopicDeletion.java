@@ -28,8 +28,8 @@ import java.util.function.Supplier;
  * advances the work: find the partitions' end offsets, have them uploaded, take a backup, and
  * finally delete. If that makes no progress, the deletion is refused.
  *
- * <p>Invariant: the topic is deleted only when a complete backup has the records up to the last
- * stable offsets that its leaders first reported.
+ * <p>Invariant: a topic that this cluster currently backs up is deleted only when a complete backup
+ * has the records up to the last stable offsets that its leaders first reported.
  */
 final class BackupBeforeTopicDeletion {
   private static final int TIMEOUTS_AFTER_FAILURE = 5;

@@ -17,7 +17,8 @@ import java.util.function.Supplier;
  * <p>Changes to that folder are allowed only while the metadata lists this process as a permitted
  * writer, and the newest fencing token in the store ({@link FencingTokenFolder}) was written by
  * this cluster. A fencing token is a numbered marker object that the folder's current owner writes
- * periodically. Reads are always allowed.
+ * periodically. Permissions and tokens name a random ID that a process draws at each start, which
+ * is how they tell a clone from the original. Reads are always allowed.
  */
 public final class FencedObjectStore implements ObjectStore {
   public static final String FENCED =

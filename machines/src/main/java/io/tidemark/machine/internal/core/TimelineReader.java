@@ -27,8 +27,8 @@ import java.util.function.Consumer;
  * <p>Events link to their predecessors, but nothing leads to finished calls, fired timers or
  * delivered messages, and the partition may be far too large to scan. Those records are usually
  * written together with an event or soon after one. The reader therefore follows the links first,
- * and then scans forward from each event and each pending item (the anchors) for a limited number
- * of bytes. If that leaves a part of the log unread, the page says so.
+ * and then scans forward from each event and each unfinished timer, message or call for a limited
+ * number of bytes. If that leaves a part of the log unread, the page says so.
  *
  * <p>Invariant: consecutive pages cover adjacent ranges of offsets, so no entry appears twice.
  */

@@ -65,8 +65,9 @@ import java.util.function.Function;
  * and this actor supplies the disk, network and timers. It forwards committed metadata to the
  * node's broker actor.
  *
- * <p>The actor stops if its log is corrupt. After a restart it recovers from disk, but keeps the
- * metadata that it had already applied, so that the node's view never goes backwards.
+ * <p>The actor stops if its log is corrupt, and the node then starts it again after a backoff. The
+ * new actor recovers from disk, but keeps the metadata that this process has already applied, so
+ * that the node's view never goes backwards.
  */
 public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
     implements ControllerPort {

@@ -24,15 +24,16 @@ import java.util.List;
  * <ol>
  *   <li>It fetches from its own log end offset ({@link FetchScheduler}).
  *   <li>It validates the response and its batches ({@link FollowerLogRules}).
- *   <li>It appends the batches, unless it must first delete records that the leader has deleted
- *       ({@link LeaderCleanupTracker}).
+ *   <li>It appends the batches, unless it must first delete records that retention or compaction
+ *       has removed on the leader ({@link LeaderCleanupTracker}).
  *   <li>When they are durable, it updates its high watermark ({@link FollowerHighWatermark}).
  *   <li>If the leader reports a divergence instead, it truncates ({@link DivergenceResolver}).
  * </ol>
  *
- * <p>Invariant: a response is applied only to the log for which it was requested. Only the response
- * to the one outstanding request counts, and it waits while the log is being written. {@link
- * PushedRecordBuffer} explains the exception for records that the leader sends unasked.
+ * <p>Invariant: a response is applied only if the local log has not changed since the request. Only
+ * the response to the one outstanding request counts, and that response is held back while the log
+ * is being written. {@link PushedRecordBuffer} explains the exception for records that the leader
+ * sends unasked.
  */
 public final class FollowerCore {
   private final FollowerIdentity who;
