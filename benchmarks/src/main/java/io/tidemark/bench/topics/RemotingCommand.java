@@ -46,7 +46,7 @@ public final class RemotingCommand implements Callable<Integer> {
   private static final String NODE =
       """
       include required(classpath("tidemark-node.conf"))
-      tidemark { controller.voters = ["127.0.0.1:%s"], broker.id = %s, storage.directory = %s }
+      tidemark { controller.voters = ["%s"], broker.id = %s, storage.directory = %s }
       """;
 
   @Option(names = "--warmup", description = "Seconds for each cluster (default: ${DEFAULT-VALUE}).")
@@ -97,9 +97,10 @@ public final class RemotingCommand implements Callable<Integer> {
 
   private static void start(NodeProcesses nodes, boolean withTidemark) throws IOException {
     int seed = nodes.arteryPortOf(1);
+    String voters = String.join("\", \"", nodes.addresses());
     for (int id = 1; id <= 2; id++) {
       String directory = ConfigUtil.quoteString(nodes.dataOf(id).toString());
-      String node = withTidemark ? NODE.formatted(seed, id, directory) : "";
+      String node = withTidemark ? NODE.formatted(voters, id, directory) : "";
       nodes.start(id, List.of(node + PLAIN.formatted(seed, nodes.arteryPortOf(id))));
     }
   }
