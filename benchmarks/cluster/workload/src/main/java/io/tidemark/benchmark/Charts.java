@@ -82,6 +82,9 @@ public final class Charts {
         "Median and range of runs in turns. Three nodes and the client share one machine.");
     int y = 56;
     for (String peer : PEERS) {
+      if (all.stream().allMatch(it -> it.speedAgainst(peer).isEmpty())) {
+        continue;
+      }
       y += ROW + 6;
       svg.text(MARGIN, y, "heading", "Against " + peer);
       for (Comparison comparison : all) {
