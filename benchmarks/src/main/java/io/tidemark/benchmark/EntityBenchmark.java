@@ -17,7 +17,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.bench.callers.CpuTime;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.entities.JournalQueries;
-import io.tidemark.internal.protocol.TopicName;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -197,12 +196,7 @@ public final class EntityBenchmark {
     figures.put("events", written.get());
     figures.put("rareReadBytes", readRareTag(queries));
     var cleaned =
-        Tidemark.get(system)
-            .client()
-            .admin()
-            .compact(TopicName.JOURNAL)
-            .toCompletableFuture()
-            .join();
+        Tidemark.get(system).client().admin().compact("__journal").toCompletableFuture().join();
 
     figures.put("rareReadBytesCleaned", readRareTag(queries));
     figures.put(
