@@ -4,8 +4,10 @@ import akka.annotation.ApiMayChange;
 import akka.annotation.DoNotInherit;
 
 /**
- * Tells the function of an {@linkplain ExternalCall external call} which attempt it performs. Do
- * not implement this interface, because later releases may add methods.
+ * Gives the application's function that performs an {@linkplain ExternalCall external call} the
+ * call's ID and the number of the current attempt. A call can run more than once, so pass the ID to
+ * the external system to let it detect duplicates. Do not implement this interface, because later
+ * releases may add methods.
  */
 @ApiMayChange
 @DoNotInherit
@@ -16,9 +18,9 @@ public interface CallAttempt {
    * in which the call was pending. No other call has this ID, even if it has the same key or
    * belongs to a state machine that was deleted and created again.
    *
-   * <p>A restore loses the steps after the backup. If such a step runs again, it makes a new call
-   * with a new ID. Use a business key, such as the order's ID, where that must not repeat the side
-   * effect.
+   * <p>A restore loses the commands that ran after the backup. If such a command runs again, it
+   * makes a new call with a new ID. Use a business key, such as the order's ID, where that must not
+   * repeat the side effect.
    */
   String callId();
 

@@ -8,8 +8,9 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * The functions that perform the {@linkplain ExternalCall external calls} of a state machine type.
- * Instances are immutable.
+ * The functions that perform the {@linkplain ExternalCall external calls} of a state machine type,
+ * which are side effects such as requests to a payment service. Register one function for each
+ * class of call. Instances are immutable.
  *
  * <pre>{@code
  * machines.init(ORDER, ExternalCalls.on(Charge.class, payments::charge).on(Annul.class, payments::annul));
@@ -17,12 +18,11 @@ import java.util.function.Function;
  *
  * <p>A function runs on the leader's node after the effect is committed, on a different thread from
  * the handlers. An attempt fails if the function throws, returns a failed stage or times out. The
- * class's {@link RetryPolicy} then decides whether the call is retried, or the state machine's
- * {@linkplain MachineType#onFailure failure handler} runs.
+ * {@link RetryPolicy} that was registered with the function then decides whether the call is
+ * retried, or the state machine's {@linkplain MachineType#onFailure failure handler} runs.
  *
  * <p>A function that blocks is not interrupted at its timeout. It counts against the concurrency
- * limit until it returns, and meanwhile further attempts of the same call on that node fail without
- * running.
+ * limit until it returns, and the call's next attempt on that node waits until then.
  */
 @ApiMayChange
 public sealed interface ExternalCalls {

@@ -14,10 +14,11 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The immutable collection of everything that an application has registered on a {@code
+ * Holds, in immutable collections, the code that an application has registered on a {@code
  * MachineType}: the handler for each class of command, query and event, the handlers for the
- * results of messages and external calls, the conditions of its secondary indexes, and its schema
- * changes.
+ * results of messages and external calls, and the predicates that select state machines for
+ * secondary indexes. It also holds the type's schema changes and the classes of the commands that
+ * operators may send.
  */
 record HandlerRegistry<E, S>(
     Map<Class<?>, CommandHandler<E, S, Object, ?>> commands,

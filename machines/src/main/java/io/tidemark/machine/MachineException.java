@@ -17,7 +17,8 @@ import io.tidemark.common.TidemarkException;
  *       ErrorCode#MEMORY_FULL}, {@link ErrorCode#OVERLOADED}
  *   <li>Unavailable data: {@link ErrorCode#MACHINE_UNAVAILABLE}, {@link
  *       ErrorCode#OFFSET_OUT_OF_RANGE}, {@link ErrorCode#UNKNOWN_TOPIC_ID}, {@link
- *       ErrorCode#RESTORING}
+ *       ErrorCode#RESTORING}, {@link ErrorCode#COORDINATOR_LOAD_IN_PROGRESS} (a {@linkplain
+ *       MachineType#withList list} is still being built)
  *   <li>No result: {@link ErrorCode#REQUEST_TIMED_OUT}, {@link ErrorCode#SESSION_EXPIRED}, {@link
  *       ErrorCode#CLIENT_CLOSED}
  * </ul>

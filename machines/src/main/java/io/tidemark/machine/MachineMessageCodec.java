@@ -16,9 +16,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * Serializes the commands that one state machine type sends to other state machines, and
  * deserializes the replies.
  *
- * <p>Both directions use the receiving type's codecs, because that type declares the schema changes
- * of its commands. A receiver is resolved on first use rather than at startup, so two types can
- * send to each other.
+ * <p>Commands and replies use the receiving type's codecs, because that type declares how their
+ * classes have changed between versions. These codecs are looked up when a message is sent rather
+ * than at startup, because two types that send to each other could otherwise not be initialized.
  */
 final class MachineMessageCodec {
   private final CodecContext codec;

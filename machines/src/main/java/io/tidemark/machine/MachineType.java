@@ -15,9 +15,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines a type of replicated state machine by its empty state and its handlers for commands,
- * queries and events. Instances are immutable, so each {@code on} and {@code with} method returns a
- * new type. Keep the result in a constant, and pass it to {@link Machines#init(MachineType)}.
+ * Defines a type of replicated state machine by its empty (initial) state and its handlers for
+ * commands, queries and events. Instances are immutable, so each {@code on} and {@code with} method
+ * returns a new type. Keep the result in a constant, and pass it to {@link
+ * Machines#init(MachineType)}.
  *
  * <pre>{@code
  * MachineType.<Added, Long>of("counter", 0L)
@@ -27,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  *     .onEvent(Added.class, (sum, added) -> sum + added.n());
  * }</pre>
  *
- * <p>States must be immutable, and event handlers must be deterministic. A state machine whose
- * state equals the empty state takes up no space, so returning to that state deletes it.
+ * <p>States must be immutable, and event handlers must be deterministic. To delete a state machine,
+ * persist an event that returns it to the empty state. Log compaction then removes its records.
  *
  * <p>Handlers must have no side effects, because any handler can run more than once for the same
  * command, query or event: after a failover, and when a safety check tries it on a copy of the
@@ -38,10 +39,11 @@ import org.jspecify.annotations.Nullable;
  * implementations. Registering a second handler for a class, or a handler for an abstract type that
  * is not sealed, throws an {@link IllegalArgumentException}.
  *
- * <p>Classes with a binding in Akka's serialization use that serializer, and all others are stored
- * as JSON. Serialization is strict: Tidemark rejects values that would not be read back unchanged,
- * and stored data that the code does not fully understand. Declare every change to a stored class
- * with {@link #withSchemaChange}.
+ * <p>A command, query, event, reply or state is stored with an Akka serializer if you have bound
+ * its class to one, other than Java serialization. Otherwise it is stored as JSON, including all
+ * objects that it contains. Serialization is strict: Tidemark rejects values that would not be read
+ * back unchanged, and stored data that the code does not fully understand. Declare every change to
+ * a stored class with {@link #withSchemaChange}.
  *
  * @param <E> the type of the events
  * @param <S> the type of the state

@@ -15,8 +15,8 @@ public interface ParkedWorkItem {
 
   /**
    * Returns the key with which to retry or discard the item. A timer has the key with which it was
-   * started. Other items have generated keys that start with {@code tidemark.call.} or {@code
-   * tidemark.message.}.
+   * started. Other items have generated keys that start with {@code tidemark.}, for example with
+   * {@code tidemark.call.} or {@code tidemark.message.}.
    */
   String key();
 

@@ -6,8 +6,10 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * Controls how the attempts of one class of {@linkplain ExternalCall external calls} run, and when
- * Tidemark gives up. Instances are immutable, so each {@code with} method returns a new policy.
+ * Sets the timeout, backoff, concurrency limit and maximum number of attempts for one Java class of
+ * {@linkplain ExternalCall external calls}, such as {@code ChargeCard}. Register it in {@link
+ * ExternalCalls} together with the function that performs those calls. Instances are immutable, so
+ * each {@code with} method returns a new policy.
  *
  * <pre>{@code
  * RetryPolicy.defaults()

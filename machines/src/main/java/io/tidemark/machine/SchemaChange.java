@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Declares how the stored classes of a state machine type differ from those of the previous version
- * (schema evolution). Instances are immutable, so each method returns a new change with one more
- * step.
+ * (schema evolution). A change consists of steps, such as renaming one field. Instances are
+ * immutable, so each method returns a new change with one more step.
  *
  * <pre>{@code
  * type.withSchemaChange(
@@ -20,17 +20,18 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>A step applies wherever its class occurs, at any depth in states, events, timers, commands,
- * queries and replies. It refers to the current class, but uses the field names that were valid at
- * that step.
+ * queries and replies. Pass the class as it is in your current code, but name its fields as they
+ * were called at the time of the step, even if a later step renames them.
  *
- * <p>Steps work in both directions, and Tidemark writes the old format as long as no information is
- * lost. In the example, an account with 0 points is still stored as version 1, so the old release
- * can read it during a rolling deployment or after a rollback. Because old formats remain in use,
- * never remove a schema change from your code.
+ * <p>Steps convert both from the old format to the new one and back, and Tidemark writes the old
+ * format as long as no information is lost. In the example, an account with 0 points is still
+ * stored as version 1, so the old release can read it during a rolling deployment or after a
+ * rollback. Because old formats remain in use, never remove a schema change from your code.
  *
- * <p>{@link Machines#init} rejects a step that does not match its class. It also rejects steps
- * whose absence would make code silently misread the data. For that reason, a field whose unit or
- * meaning changes needs a new name.
+ * <p>{@link Machines#init} rejects a step that does not match its class. It also rejects a step
+ * after which old and new data look alike but mean different things, because a release without that
+ * step would silently misread the data. For example, a field that changes from euros to cents needs
+ * a new name.
  */
 public final class SchemaChange {
   static {

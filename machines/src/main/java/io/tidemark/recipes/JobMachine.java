@@ -12,9 +12,11 @@ import java.time.Instant;
  * The state machine behind a {@code ScheduledJob}. It stores when the next run or retry is due, so
  * that any node can continue the schedule.
  *
- * <p>The job's code runs outside this state machine. To make a failing run visible, the state
- * machine starts a timer whose handler always throws with the run's error. Operators can then see
- * and discard the run with the tools for failed timers. A second such timer reports an overdue run.
+ * <p>The job's code runs outside this state machine, so its failures would be invisible to
+ * operators. However, Tidemark already lets operators list and discard timers whose handlers fail.
+ * When a run fails, this state machine therefore starts a timer whose handler always throws with
+ * the run's error, and discarding that timer skips the run. A second such timer reports a run that
+ * takes too long.
  */
 final class JobMachine {
   static final String TIMER = "run";

@@ -44,10 +44,11 @@ import java.util.concurrent.ConcurrentHashMap;
  * claims (callers that hold it or wait for it) at a time. The locks are stored in the topic {@code
  * __machines.locks}.
  *
- * <p>A lock is overloaded when claims keep arriving while five waiters in a row give up just as
- * their turn comes. It then keeps its queue short by failing further claims with a {@link
- * java.util.concurrent.RejectedExecutionException}, until 10 seconds pass without a rejection or
- * without a handover.
+ * <p>If a lock's queue grows so long that callers time out just as their turn comes, nobody gets to
+ * use the lock. When that happens to five waiters in a row while new claims keep arriving, the lock
+ * counts as overloaded. It then keeps its queue short by failing excess claims with a {@link
+ * java.util.concurrent.RejectedExecutionException}. The overload ends when no claim has been
+ * rejected for 10 seconds, or the lock has not changed hands for 10 seconds.
  *
  * <p>A lock's name has 1 to 1,000 characters, and all methods throw an {@link
  * IllegalArgumentException} for other names. If a request to the cluster fails, stages fail with a
@@ -76,7 +77,10 @@ public final class Locks implements Extension {
   private final OpenLockClaims callers;
   private final LockWaiters waiters;
 
-  /** Of elections, jobs and leases. They stop their work first, and Akka stops singletons late. */
+  /**
+   * The claims of elections, jobs and leases. A shutdown releases them in a late phase, because the
+   * work that they protect, such as a cluster singleton, must stop first.
+   */
   final OpenLockClaims owners;
 
   /** The started jobs, by name. */

@@ -33,9 +33,9 @@ import scala.Option;
  * only the offset of its last record, and would reread the other partitions after a restart. No
  * consumer group is involved, so the partition is never revoked.
  *
- * <p>The stored offset is keyed by the partition's name. It contains the last record's offset and
- * leader epoch, such as {@code 41@3}, followed by the topic's ID, and also covers any transaction
- * markers directly after that record.
+ * <p>The stored offset is keyed by the partition's name. It contains the last processed record's
+ * offset and leader epoch, and the topic's ID, as in {@code 41@3/TOPIC_ID}. If transaction markers
+ * directly follow that record, the offset can be that of the last marker instead.
  *
  * <p>The setting {@code offset-reset} is ignored, because skipping or repeating records would
  * silently corrupt the read model. Instead, the stream fails with {@link

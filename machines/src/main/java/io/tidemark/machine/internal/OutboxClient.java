@@ -11,8 +11,8 @@ import java.util.function.IntUnaryOperator;
 
 /**
  * Reports an outbox's progress and failures to the partitions that it reads. An outbox publishes
- * the events of a state machine type to another system. Each partition must know how far it has
- * come, so that log compaction does not delete unpublished events.
+ * the events of a state machine type to the application's topics. Each partition must know up to
+ * which offset the outbox has published, so that log compaction does not delete unpublished events.
  */
 public record OutboxClient(RuntimeRequestSender calls, String name) {
   /** See {@link OutboxRequest.Action#HOLD}. */

@@ -25,8 +25,10 @@ import java.util.function.Consumer;
  * next start can name a timer whose handler crashed the JVM. This class is thread-safe.
  *
  * <p>The file is memory-mapped, so an update needs no system call and survives the death of the
- * process. The next process only logs the names, because a timer may have been running by
- * coincidence. An operator can then list the timer in {@code tidemark.paused-timers}.
+ * process. On Windows, nothing is recorded. The next process only logs the names, because a timer
+ * may have been running by coincidence. An operator can then list the timer in {@code
+ * tidemark.paused-timers}, which keeps it from running. Received messages and external calls are
+ * treated like timers.
  */
 public final class RunningTimersFile implements TimerCrashGuard {
   private static final String FILE = "running-timers";

@@ -1,6 +1,7 @@
 /**
- * Connects the public API of state machines with the pure runtime in {@code core}, and supplies the
- * threads and files that the runtime must not use itself. Other Tidemark modules reach the hidden
- * parts of a state machine type through {@code MachineTypeAccess} and {@code StartedMachineType}.
+ * Connects the public API of state machines with the runtime in {@code core}, which executes them.
+ * The runtime must also work in the deterministic simulator, so this package supplies its threads
+ * and files. Other Tidemark modules reach the hidden parts of a state machine type through {@code
+ * MachineTypeAccess} and {@code StartedMachineType}.
  */
 package io.tidemark.machine.internal;

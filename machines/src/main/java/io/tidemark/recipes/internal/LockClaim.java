@@ -16,8 +16,9 @@ import java.util.Optional;
  * receives the time as non-negative monotonic nanoseconds.
  *
  * <p>Invariant: before {@link #heldUntil}, the {@link LockMachine} grants the lock to no other
- * claim, provided that clock rates differ by less than a tenth. The only exception is the forced
- * release of a claim whose time to live exceeds {@link LockMachine#GRACE}.
+ * claim, provided that clock rates differ by less than a tenth. The exception is an operator's
+ * forced release, which passes the lock on after at most 10 seconds ({@link LockMachine#GRACE}),
+ * even if an unreachable holder's lease lasts longer.
  */
 public class LockClaim {
   public static final long NEVER = Long.MAX_VALUE;

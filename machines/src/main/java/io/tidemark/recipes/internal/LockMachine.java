@@ -16,10 +16,11 @@ import java.util.stream.Stream;
  * (requests for the lock), of which the first is the holder. Each claim has an expiry timer that
  * its owner restarts by renewing, so crashed holders and waiters both leave the queue.
  *
- * <p>Invariant: a claim that got a fencing token stays first for its time to live, counted from
- * when its command ran, unless it is released or revoked. The token is the revision (the
- * ever-increasing log position) of the grant, so each holder's token exceeds those of its
- * predecessors.
+ * <p>Invariant: a claim that got a fencing token remains the holder for its time to live, counted
+ * from its latest acquire or renew command, unless its owner or an operator releases it. The token
+ * is the revision of the event that granted the lock. A revision is a number that increases with
+ * every event, even across a restore from backup, so each holder's token exceeds those of earlier
+ * holders.
  */
 public final class LockMachine {
   public static final long NO_TOKEN = 0;

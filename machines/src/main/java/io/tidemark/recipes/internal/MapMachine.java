@@ -8,8 +8,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The state machine behind {@code ReplicatedMap}, with one instance per map key. It stores the
- * serialized value and the revision (the ever-increasing log position) of the last write, which
- * conditional writes compare to implement compare-and-set.
+ * serialized value and the revision of the last write, a number that increases with every write and
+ * is never reused. Conditional writes compare the revision to implement compare-and-set.
  */
 public final class MapMachine {
   /** The revision of a key without a value, and the reply to a write whose condition is false. */

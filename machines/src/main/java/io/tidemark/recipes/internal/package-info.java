@@ -1,7 +1,8 @@
 /**
- * The state machines behind locks and replicated maps, and other parts of the recipes that
- * applications do not use directly. Start with {@code LockMachine}, which queues the claims to one
- * lock, and {@code LockClaim}, which tracks one caller's lease on that lock.
+ * The state machines behind locks and replicated maps, and other parts of the ready-made
+ * coordination tools that applications do not use directly. Start with {@code LockMachine}, which
+ * queues the requests for one lock, and {@code LockClaim}, which tracks one caller's lease on that
+ * lock.
  */
 @NullMarked
 package io.tidemark.recipes.internal;

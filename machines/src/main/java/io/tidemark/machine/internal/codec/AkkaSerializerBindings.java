@@ -37,9 +37,9 @@ import scala.jdk.javaapi.CollectionConverters;
  * <p>Such a serializer might silently lose data, and replicas would then compute different states.
  * Every value is therefore read back and compared when it is written.
  *
- * <p>The bytes are labelled "ID:FIELDS:MANIFEST". ID identifies the serializer, and FIELDS is a
- * hash that reveals later changes to the class's fields. MANIFEST is empty unless the serializer is
- * a {@link SerializerWithStringManifest}.
+ * <p>The bytes are stored with the label "ID:FIELDS:MANIFEST". ID identifies the serializer, and
+ * FIELDS is a hash that reveals later changes to the class's fields. MANIFEST is empty unless the
+ * serializer is a {@link SerializerWithStringManifest}.
  */
 public final class AkkaSerializerBindings {
   private static final int MAX_MANIFEST_LENGTH = 500;

@@ -20,9 +20,11 @@ import java.util.stream.Stream;
  * Rejects, at startup, a schema change after which old and new JSON look alike but mean different
  * things, such as converting {@code amount} from euros to cents without renaming it.
  *
- * <p>Schema changes exist only in the application's code. If a later release dropped such a
- * declaration, it would read old records as wrong values without any error. The check compares
- * field names and, where these do not decide, reads generated samples with and without the change.
+ * <p>An application declares its schema changes in code, and they are not stored in the log. If a
+ * later release dropped the declaration, it would read the stored euros as cents without any error.
+ * A change passes the check if the old and new field names differ, because reading would then fail.
+ * Otherwise, the check looks for names that have moved to another field, or reads generated JSON
+ * with and without the change and compares the results.
  */
 final class AmbiguousSchemaChangeCheck {
   private static final int SAMPLES = 8;

@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 /**
  * Generates example JSON for one of the application's classes. {@code AmbiguousSchemaChangeCheck}
  * uses examples to test schema changes, and operators get them as templates for commands. The
- * output is deterministic, and varies with the sample number.
+ * output is deterministic, and the number passed to the constructor selects one of several
+ * examples.
  */
 final class JsonSampleGenerator implements JsonFormat.Sampler {
   /** In place of a sample's number, this always takes the first choice. */

@@ -14,10 +14,12 @@ import java.util.stream.Stream;
  * Serializes the states of one state machine type for snapshots, and detects a snapshot from a
  * release that used another state class. This class is thread-safe.
  *
- * <p>Generics are erased, so the expected kind of state (a map, a set, a number and so on) is
- * inferred from the initial, empty state. A type declared with {@code Object} can legitimately hold
- * other kinds, and those are written with the prefix "~". A different kind without that prefix is
- * rejected, instead of causing a {@code ClassCastException} in a handler.
+ * <p>Suppose that a release changes the state from a set to a map. An old snapshot would still
+ * deserialize, and then cause a {@code ClassCastException} in a handler. The declared state type is
+ * erased at runtime, so this class instead rejects a snapshot that is of another kind (map, set,
+ * number and so on) than the type's initial state. A state that is declared as {@code Object} may
+ * legitimately change its kind. The writer marks such a snapshot with "~" before the class name,
+ * which turns the check off.
  */
 public final class StateCodec {
   private static final String MARK = "~";

@@ -41,8 +41,10 @@ import java.util.TreeMap;
  * value is therefore written in the oldest schema version that loses no information. If version 2
  * adds a field with the default 0, a value with 0 in that field is still written as version 1.
  *
- * <p>{@link Payload#type} holds the class's name, unless the declared type implies it. From version
- * 2 on, '@' and the version follow. If an Akka serializer is used, '#' and its label follow.
+ * <p>The bytes are stored with a label ({@link Payload#type}) such as {@code Deposited@2}, which
+ * gives the class and the schema version. Version 1 is omitted, and so is the class if the value is
+ * declared as a standard type such as {@code Long}. If an Akka serializer wrote the bytes, '#' and
+ * a description of that serializer follow.
  */
 public final class ValueCodec {
   private static final Payload NULL = new Payload("-", LengthPrefixedList.NONE);

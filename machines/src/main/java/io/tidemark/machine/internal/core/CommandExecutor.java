@@ -29,8 +29,8 @@ import java.util.List;
 /**
  * Runs state machine commands on a partition's leader. It calls the application's handlers, checks
  * size and memory limits, and appends the resulting events, timers, messages and external calls as
- * one group of records that commits atomically (E1). An instance lives for one leader epoch, and
- * owns the components that only a leader needs.
+ * records that commit atomically (E1). An instance lives for one leader epoch, and owns the
+ * components that only a leader needs, such as those that fire timers and send messages.
  *
  * <p>Invariant: a command's handlers all run before its first record is appended, so a command that
  * fails has changed nothing (M14).

@@ -13,15 +13,26 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Writes the tombstone that lets log compaction erase a deleted state machine. A state machine
- * counts as deleted when it returns to its initial, empty state (M10).
+ * Lets log compaction erase the records of a deleted state machine. There is no delete command: a
+ * state machine counts as deleted when an event returns it to its type's empty (initial) state. The
+ * leader then normally appends a tombstone for the state machine's ID together with that event
+ * (M10).
  *
- * <p>Around an upgrade or rollback, the tombstone may have to wait: a newer release might compute a
- * non-empty state from the same events (M17), or the previous release might have a different empty
- * state. The leader then starts an internal timer that tries again.
+ * <p>Erasing cannot be undone, so the tombstone is postponed if another version of the application
+ * might disagree that the state is empty. The leader starts an internal timer instead, which calls
+ * {@link #finish}. This happens mainly in two situations.
  *
- * <p>Invariant: a postponed deletion has a timer until the log contains a tombstone, or a complete
- * snapshot that began after the deletion.
+ * <p>After a rollback, some of the events may have been written by the newer version, which might
+ * compute a non-empty state from them (M17). The events are kept, and the timer fails and is
+ * retried, until the leader runs at least that version again.
+ *
+ * <p>After an upgrade that changes the empty state, say from a balance of 0 to 10, a rollback would
+ * turn an erased account's balance of 10 into 0. The leader therefore replaces the events with a
+ * snapshot. The timer then checks daily whether all replicas have run a still later version, and if
+ * so appends the tombstone.
+ *
+ * <p>Invariant: a postponed deletion keeps a timer at least until a tombstone or a complete
+ * snapshot has replaced the deleted events, so a failover cannot leave them on disk forever.
  */
 record DeletedMachineEraser<S>(
     MachineHostComponents<S> parts, MachineWriter<S> writer, ReplicatedStateLog log) {
@@ -33,7 +44,7 @@ record DeletedMachineEraser<S>(
   private static final long RETRY_EVENTS_MS = 5_000;
   private static final long RETRY_ID_MS = 86_400_000;
 
-  /** Whether a step deletes its machine. */
+  /** Whether a command's events call for a tombstone, and whether the tombstone must wait. */
   enum Deletion {
     NONE,
     NOW,
@@ -80,7 +91,10 @@ record DeletedMachineEraser<S>(
     writer.appendDeletion(parts.store.empty.of(id));
   }
 
-  /** Such a machine appears new, but still has records. */
+  /**
+   * Erases a state machine that was deleted while a release with a different empty state was
+   * running. Handlers already see it as new, but its records are still in the log.
+   */
   private void eraseIfDeletedByFormerRelease(MachineState<S> empty) {
     long lastOffset = parts.store.lastOffset(empty.id());
     if (lastOffset >= 0 && writer.find(empty.id()) == null) {
@@ -90,8 +104,9 @@ record DeletedMachineEraser<S>(
   }
 
   /**
-   * Runs the timer, and ends or replaces it. The machine may be in use again, or this code may
-   * compute more from its events. Then a snapshot replaces them.
+   * Continues a postponed deletion when its timer fires, and then cancels or restarts the timer.
+   * The state may not be empty any more, because the ID is in use again or this version computes a
+   * different state from the events. In that case, a snapshot replaces the deleted events.
    */
   void finish(MachineState<S> tip, TimerRecord fired, Consumer<TimerRecord> timers) {
     boolean hasEvents = fired.timer().command().type().equals(EVENTS);

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 
 /**
  * Reads a partition's log asynchronously for an operator who inspects a state machine or its failed
- * work. Callbacks run under the runtime's error handling for queries, so an exception fails only
+ * work. An exception in one of the callbacks is caught, as it is for a query, so that it fails only
  * the operator's request and not the whole partition.
  *
  * @param host gives access to the replica's log and error handling

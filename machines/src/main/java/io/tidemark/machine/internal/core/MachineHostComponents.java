@@ -21,10 +21,11 @@ import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
 import java.util.UUID;
 
 /**
- * Creates and holds the components that a partition replica needs to host state machines as both
- * follower and leader, such as the committed states and the indexes of timers and messages. They
- * survive leadership changes, and are passed together to the leader-only classes, which are
- * recreated in every epoch.
+ * Creates and holds the components that every replica of a state machine partition needs, whether
+ * it leads or follows, such as the committed states and the indexes of timers and messages. These
+ * components survive leadership changes. Classes that exist only on a leader, such as {@code
+ * CommandExecutor}, are created anew in each leader epoch and reach the components through this
+ * object.
  */
 public final class MachineHostComponents<S> {
   /** The key of the timer that erases a machine whose deletion had to wait. */

@@ -24,8 +24,8 @@ import java.util.function.Consumer;
  * runs on the partition's leader, and serves only a few requests at a time because they read the
  * log.
  *
- * <p>A view is consistent: it shows the state and the pending work as of one committed offset
- * (E15).
+ * <p>A state machine's state and its pending timers, messages and external calls are shown as of
+ * the same committed offset (E15).
  */
 final class MachineInspector<S> {
   private static final int MAX_RUNNING = 2;

@@ -27,8 +27,8 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Keeps log compaction from deleting events that an outbox has not yet published to an external
- * system. A snapshot normally makes a state machine's earlier events removable.
+ * Keeps log compaction from deleting events that an outbox has not yet published to the
+ * application's topics. A snapshot normally makes a state machine's earlier events removable.
  *
  * <p>Each outbox reports the offset that it has reached, and the leader stores it in the
  * partition's log, together with any event at which the outbox is stuck. Every replica compacts
@@ -41,7 +41,8 @@ final class MachineOutboxCompactionLimits {
 
   /**
    * @param failsAt the offset of the last event that has failed; −1 for none
-   * @param event a hash of its name, so that the ID leaves the disk with its machine
+   * @param event a hash of that event's description. The description itself contains a state
+   *     machine's ID, which must not stay on disk after the state machine is deleted
    */
   private record OutboxLimit(long offset, long failsAt, String event, boolean isSkipped) {
     static final OutboxLimit NEW = new OutboxLimit(0, -1, "", false);

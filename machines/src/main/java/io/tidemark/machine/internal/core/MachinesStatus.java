@@ -23,7 +23,8 @@ import java.util.Map;
  *     snapshot that the leader had logged (M16)
  * @param unavailable the number of state machines whose state this replica cannot compute, for
  *     example because an event handler throws (M15)
- * @param problems up to 20 of the latest error descriptions, by state machine ID
+ * @param problems error descriptions by state machine ID, for up to 10 unavailable state machines
+ *     and for the 10 latest other problems, such as failed snapshots
  */
 public record MachinesStatus(
     String type,
@@ -42,7 +43,7 @@ public record MachinesStatus(
     MessagesStatus messages,
     ExternalCallsStatus calls) {
 
-  /** Messages and calls. */
+  /** Returns the number of unacknowledged outgoing messages plus unfinished external calls. */
   public long pending() {
     return messages.pending() + calls.pending();
   }

@@ -8,9 +8,9 @@ import io.tidemark.machine.internal.core.model.Payload;
 import java.nio.ByteBuffer;
 
 /**
- * A request by which an outbox, which publishes state machine events to an external system, reports
- * its progress or a failing event to a partition's leader. Log compaction stops at the reported
- * offset, so that unpublished events are not deleted.
+ * A request by which an outbox, which publishes state machine events to the application's topics,
+ * reports its progress or a failing event to a partition's leader. Log compaction stops at the
+ * reported offset, so that unpublished events are not deleted.
  *
  * @param action whether to report progress, ask where to resume, report a failing event or skip
  *     that event. The first two are answered with an offset, and the others with 1 if the event is
@@ -20,14 +20,17 @@ import java.nio.ByteBuffer;
  *     'alice'", or an empty string
  */
 public record OutboxRequest(Action action, String outbox, long offset, int epoch, String event) {
-  /** Calls carry the name of the constant. */
+  /** The constants' names are part of the wire format. */
   public enum Action {
     /**
      * Raises the compaction limit to the offset and returns the limit. A negative offset removes
      * it.
      */
     HOLD,
-    /** Returns where to continue after a commit of the offset, with the leader epoch before it. */
+    /**
+     * Returns the offset at which the outbox must resume, given its consumer group's committed
+     * offset and the leader epoch of the record before that offset.
+     */
     RESUME,
     /** Notes that the event at the offset fails. Returns 1 if an operator has skipped it. */
     FAIL,

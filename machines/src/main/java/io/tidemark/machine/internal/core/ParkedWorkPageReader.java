@@ -12,8 +12,8 @@ import java.util.Queue;
 
 /**
  * Builds one page of an operator's listing of parked (failed) timers, messages and external calls.
- * The leader's index of these items holds only log offsets, so this class reads their records one
- * after another until the {@link ParkedWorkPage} is full.
+ * The leader's index of these items holds their log offsets but not their contents, so this class
+ * reads their records one after another until the {@link ParkedWorkPage} is full.
  */
 final class ParkedWorkPageReader {
   private final InspectionReader log;

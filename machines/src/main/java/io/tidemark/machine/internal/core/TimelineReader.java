@@ -24,11 +24,12 @@ import java.util.function.Consumer;
  * Builds one page of a state machine's timeline, the history that operators see of its events,
  * timers, messages and external calls, from the records that the log still holds.
  *
- * <p>Events link to their predecessors, but nothing leads to finished calls, fired timers or
- * delivered messages, and the partition may be far too large to scan. Those records are usually
- * written together with an event or soon after one. The reader therefore follows the links first,
- * and then scans forward from each event and each unfinished timer, message or call for a limited
- * number of bytes. If that leaves a part of the log unread, the page says so.
+ * <p>The partition may be far too large to scan. Events are easy to find, because each holds the
+ * offset of its state machine's previous record. No such link leads to the records of finished
+ * calls, fired timers or delivered messages, but these are usually written together with an event
+ * or soon after one. The reader therefore follows the links first. It then scans a limited number
+ * of bytes forward from each anchor, that is, from each event, snapshot and unfinished timer,
+ * message or call. If that leaves a part of the log unread, the page is marked as having gaps.
  *
  * <p>Invariant: consecutive pages cover adjacent ranges of offsets, so no entry appears twice.
  */

@@ -107,7 +107,7 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
     return parts.store.load(id, then);
   }
 
-  /** The timer is removed in the group of the events that it causes, so it fires once. */
+  /** The timer's removal commits atomically with its events, so the timer takes effect once. */
   @Override
   public void fire(TimerRecord timer) {
     String key = timer.timer().key();

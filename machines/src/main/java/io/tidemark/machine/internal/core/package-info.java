@@ -1,5 +1,6 @@
 /**
- * Runs the state machines of one type on one replica of a partition, as a {@code ReplicatedState}.
+ * Runs the state machines of one type on one replica of a partition. It implements {@code
+ * ReplicatedState}, the interface for state that every replica derives from the partition's log.
  * This package and its subpackages use no actors, clocks or I/O of their own, so the simulator can
  * run them deterministically.
  *

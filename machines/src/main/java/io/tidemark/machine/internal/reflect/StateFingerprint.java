@@ -17,9 +17,10 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * Hashes the contents of a state machine's state, to detect nondeterministic event handlers and
- * states that are modified in place. The leader stores the hash with each event, and followers
- * compare their own with it (M16). The algorithm is thus part of the storage format and must not
- * change. To bound the cost, a large collection contributes only its size.
+ * states that are modified in place. The leader stores the hash with each event, and followers that
+ * run the same application version compare it with the hash of their own state (M16). The algorithm
+ * is thus part of the storage format and must not change. To bound the cost, a large collection
+ * contributes only its size.
  *
  * <p>Invariant: equal contents give the same hash in every JVM, regardless of collection classes
  * and of the order of sets, maps and fields. Fields that are null, zero or empty do not contribute.

@@ -23,9 +23,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Applies the {@link HashCollisionLimit} to the Java sets and maps that Jackson builds for a class
- * with Jackson annotations. It lets Jackson read the elements into a list, checks them, and only
- * then fills the real collection.
+ * Protects against hash flooding when Jackson's own deserializers read a client's request, as they
+ * do for classes with annotations such as {@code JsonDeserialize}. Filling a set or map with
+ * thousands of keys that have the same hash code can take quadratic time. This deserializer
+ * therefore reads the elements into a list, checks them against the {@link HashCollisionLimit}, and
+ * only then fills the real collection.
  */
 final class CollisionCheckingDeserializer extends DelegatingDeserializer {
   private static final long serialVersionUID = 1L;

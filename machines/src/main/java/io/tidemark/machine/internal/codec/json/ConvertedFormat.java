@@ -13,16 +13,17 @@ import java.io.UncheckedIOException;
 import java.util.Objects;
 
 /**
- * Implements {@code SchemaChange.convert}: it reads and writes a current class in the JSON of the
- * class that an older schema version used instead. Reading applies the application's upgrade
- * function. Writing applies the downgrade function, and throws {@link NeedsNewerVersionException}
- * if that would lose information.
+ * Reads and writes old JSON after an application has replaced one stored class with another, and
+ * has declared upgrade and downgrade functions with {@code SchemaChange.convert}. Reading parses
+ * the old class and upgrades the value. Writing downgrades the value, so that older releases can
+ * still read it. If that would lose information, writing throws {@link NeedsNewerVersionException},
+ * and the caller tries a newer schema version.
  *
  * @param change holds the upgrade and downgrade functions
  * @param former the JSON reader and writer of the old class
- * @param unconverted the JSON reader that a release without this conversion would use, which serves
- *     to check that such a release cannot misread the written JSON. It is null if that reader would
- *     always reject the JSON
+ * @param unconverted the JSON reader of the new class, or null if it always rejects the old JSON.
+ *     It is used to check that a release which has the new class, but lacks the conversion, would
+ *     not silently read the written JSON as a different value
  */
 public record ConvertedFormat(
     SchemaChangeStep.Converted change, JsonFormat former, JsonFormat unconverted)

@@ -6,9 +6,10 @@ import io.tidemark.machine.internal.codec.schema.CodecException;
 import java.io.IOException;
 
 /**
- * Gives an old Jackson the limit on nesting that newer versions have. Without the limit, a cyclic
- * value would overflow the stack, and a very deep value would become unreadable when the
- * application upgrades Jackson.
+ * Limits written JSON to 1,000 levels of nesting if the application uses a Jackson version before
+ * 2.16. Later versions enforce this limit themselves. Without the limit, a cyclic value would
+ * overflow the stack, and a very deep value would become unreadable when the application upgrades
+ * Jackson.
  */
 final class DepthLimitedGenerator extends JsonGeneratorDelegate {
   private static final int MAX_DEPTH = 1_000;

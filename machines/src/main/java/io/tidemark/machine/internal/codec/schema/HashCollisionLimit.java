@@ -22,9 +22,11 @@ import scala.runtime.Statics;
  * it would take more than linear time. A hash table compares each key with all keys that have the
  * same hash code, and a client can easily choose thousands of such keys.
  *
- * <p>Invariant: no key shares its hash code with more than a fixed number of keys. If colliding
- * keys contain sets or maps with collisions of their own, the numbers are multiplied, because
- * comparing two sets looks up each element of one in the other.
+ * <p>At most 128 keys of a collection may share a hash code. If those keys contain sets or maps
+ * with collisions of their own, the product of the outer and inner counts must stay within that
+ * limit, because comparing two sets looks up each element of one in the other. Sorted collections
+ * are exempt, and so are the JDK's hash tables with keys such as strings, which they keep in a
+ * search tree when they collide.
  */
 public final class HashCollisionLimit {
   private static final int MAX_COLLISIONS = 128;

@@ -12,11 +12,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Recognizes classes whose fields are not a reliable description of their contents.
+ * Recognizes classes that the state machines' JSON codec must not serialize field by field, because
+ * their fields do not reliably describe their contents.
  *
  * <p>A Guava multimap, for example, keeps its entries in transient fields. Copying the other fields
- * would lose the entries, and comparing the same fields afterwards would not notice the loss. Such
- * classes are stored only through a converter, and are compared with their own {@code equals}.
+ * would lose the entries, and comparing the same fields afterwards would not notice the loss. The
+ * codec rejects such a class unless the application says how to store it, for example with a {@code
+ * ValueConverter} that turns it into a plain value.
  */
 public final class OpaqueClasses {
   /** Even where their fields could be copied, the library's next release may rename them. */

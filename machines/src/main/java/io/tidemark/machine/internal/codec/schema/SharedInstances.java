@@ -10,8 +10,9 @@ import java.util.stream.Stream;
 
 /**
  * Finds the instances that a class keeps in static fields, such as a Kotlin {@code object} or a
- * Java singleton. Applications compare these by identity, so calling the constructor again would
- * produce a value that matches none of them.
+ * Java singleton. Applications compare these by identity, so deserializing a state machine's value
+ * must not create a second instance. The JSON codec uses this class to return the existing
+ * singleton, and to reject classes with constants that no copy would be equal to.
  */
 final class SharedInstances {
   private SharedInstances() {}

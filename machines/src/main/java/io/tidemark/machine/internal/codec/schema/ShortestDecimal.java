@@ -11,9 +11,11 @@ import java.util.stream.Stream;
 
 /**
  * Prints a floating-point number as the shortest decimal that identifies it, as {@link
- * Double#toString} does from Java 19 on. Java 17 sometimes prints other digits, which a replica on
- * a later JDK would reject as a loss of precision. Jackson has a fast implementation from version
- * 2.14 on, and for older versions this class computes the same text more slowly.
+ * Double#toString} does from Java 19 on. All replicas must print the same digits, because the JSON
+ * codec detects a loss of precision by printing each number that it has parsed and comparing it
+ * with the input. Java 17's own method sometimes prints other digits. Jackson has a fast
+ * implementation from version 2.14 on, and for older versions this class computes the same text
+ * more slowly.
  */
 final class ShortestDecimal {
   // Two decimals with at most this many digits never denote the same normal number.

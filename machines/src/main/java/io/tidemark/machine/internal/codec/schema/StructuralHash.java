@@ -12,9 +12,10 @@ import java.util.stream.Stream;
 import org.pcollections.PBag;
 
 /**
- * Hashes a value by its content, so that {@code StructuralEquality} can pair the elements of two
- * sets in linear time. The values' own hash codes are not suitable, because some classes have none,
- * and a caller can make the others collide.
+ * Hashes a value by its content, so that {@code StructuralEquality}, which compares objects field
+ * by field, can pair the elements of two sets in linear time. {@code hashCode} is used only where
+ * the fields cannot be examined, because a class may not override it, and a malicious client can
+ * choose values whose hash codes collide.
  */
 final class StructuralHash {
   /** Keeps callers from computing collisions. It never affects the result of a comparison. */

@@ -26,12 +26,14 @@ import java.util.function.Function;
 
 /**
  * Builds or rebuilds a list (a secondary index of the state machines whose state meets a condition)
- * after a deployment has added or changed it. It runs on the leader in short time slices, so
- * commands keep running and update their own entries meanwhile (E13).
+ * after a deployment has added or changed it. It runs on the leader in short time slices, so that
+ * commands keep running. Those commands update the list for the state machines that they change
+ * (E13).
  *
- * <p>It first removes entries whose state machine no longer exists. It then scans the log, because
- * memory holds only hashes of the IDs of passivated state machines, and evaluates the condition for
- * each state machine when it reaches that state machine's last record.
+ * <p>The backfill first removes the IDs of state machines that no longer exist. It then scans the
+ * log to find all existing state machines, because memory holds only hashes of the IDs of
+ * passivated ones. When the scan reaches a state machine's latest record, the backfill loads the
+ * state, evaluates the condition, and adds or removes the ID.
  */
 final class ListBackfill<S> {
   /** Visits that wait for a load or a retry. */
@@ -77,7 +79,7 @@ final class ListBackfill<S> {
   private final Target<S> list;
   private final TimeSlice turn;
 
-  /** From this offset on, each event comes with its entry. */
+  /** The log end when the backfill began. Later commands update the list themselves. */
   private final long start;
 
   private final Deque<String> queue = new ArrayDeque<>();

@@ -19,11 +19,13 @@ import java.util.function.Predicate;
  * during one leader epoch. It evaluates the condition after each state change, and appends a record
  * when an ID joins or leaves the list.
  *
- * <p>A deployment can change the condition, so a status record names the application version that
- * built the list. A leader with another version starts a {@link ListBackfill}.
+ * <p>A deployment can change the condition, so the log also has a status record for each list,
+ * which names the application version that built the list. A leader with another version rebuilds
+ * the list in the background with a {@link ListBackfill}.
  *
- * <p>Invariant: while the status names a version, only leaders that run this version and declare
- * the list have changed states. Any other leader replaces the status before its first command.
+ * <p>Invariant: as long as the status record names a version, every state change has been checked
+ * against that version's condition. A leader that runs another version, or does not declare the
+ * list, marks the list as incomplete or removed before it runs any command.
  */
 final class ListWriter<S> implements ListBackfill.Target<S> {
   private static final int CHECKS_PER_TICK = 1_000;
@@ -41,7 +43,7 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
 
   private final Map<String, Uncommitted> uncommitted = new HashMap<>();
 
-  /** Of the last status, which may be uncommitted. */
+  /** The version in the list's latest status record, which may be uncommitted. */
   private int version;
 
   /** Null unless a backfill is running. */

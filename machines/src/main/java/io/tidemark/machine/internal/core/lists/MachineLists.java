@@ -27,7 +27,7 @@ import java.util.function.Function;
  * IDs of the state machines whose state meets a condition, such as all unpaid orders (E12, E13).
  *
  * <p>Only the leader evaluates conditions, and it writes the changes to the log. Every replica
- * applies them, even for lists that its own release does not declare, as happens in a rolling
+ * applies these changes, even for a list that its own release does not declare yet during a rolling
  * upgrade.
  */
 public final class MachineLists<S> {
@@ -48,7 +48,7 @@ public final class MachineLists<S> {
   private final MemoryAccount memory;
   private final Map<String, Stored> stored = new TreeMap<>();
 
-  /** One for each declared or stored list while it leads. */
+  /** On the leader, a writer for each list that the code declares or the log contains. */
   private final Map<String, ListWriter<S>> writers = new TreeMap<>();
 
   private boolean leads;

@@ -32,9 +32,11 @@ import java.util.function.Consumer;
  * the rest of the partition. Later messages between the same two state machines join the queue to
  * preserve their order (E6).
  *
- * <p>To reuse the retry mechanism of timers, each message is stored as a timer of its receiver,
- * with a sequence number in its key and an infinite delay. One further record per queue holds the
- * range of sequence numbers, and applying it makes the first timer due.
+ * <p>Timers are already durable and retried on failure, so each message is stored as a timer of the
+ * receiving state machine. The timer's key contains the message's sequence number in the queue, and
+ * its delay is infinite, so that it does not fire by itself. One further record per queue holds the
+ * range of sequence numbers that are still queued. When a replica applies that record, it marks the
+ * timer of the first message as due.
  *
  * <p>Invariant: only the first message of a queue can run or be discarded.
  */
@@ -119,7 +121,7 @@ public final class ParkedMessages {
     return 1_024 + 3 * characters + payload.bytes().remaining();
   }
 
-  /** The record follows those of its queue's messages, also in a cleaned log. */
+  /** Applies a queue's range record, which follows the queue's messages even in a compacted log. */
   public void apply(Record record) {
     uncommitted.computeIfPresent(
         record.key(), (key, last) -> last.offset() == record.offset() ? null : last);

@@ -32,9 +32,10 @@ import java.util.stream.Stream;
  * acknowledged them. Every replica keeps this index, so a new leader can resume delivery. The
  * message bodies stay in the log.
  *
- * <p>All messages to one state machine type share a record key. An acknowledgement record with that
- * key lets compaction remove everything before the oldest pending message, so no tombstone per
- * message is needed (E4).
+ * <p>Delivered messages are removed from the log without a tombstone for each. All messages to one
+ * state machine type share a record key, but have a header that keeps compaction from replacing one
+ * with the next. From time to time, the leader appends a record with the same key and the offset of
+ * the oldest unacknowledged message. Compaction then removes the messages below that offset (E4).
  */
 public final class PendingMessages {
   public static final char KIND = 'm';
@@ -141,7 +142,10 @@ public final class PendingMessages {
             message.timestamp()));
   }
 
-  /** A leader calls it before its log says so: the receiver has committed these messages. */
+  /**
+   * Forgets messages that their receiver has committed. A leader may do so before it has logged the
+   * acknowledgement.
+   */
   void removeBelow(Queue<Entry> queue, long offset) {
     while (!queue.isEmpty() && queue.peek().offset() < offset) {
       queue.remove();

@@ -13,10 +13,13 @@ import java.util.UUID;
 
 /**
  * Encodes a state machine's external calls (side effects such as HTTP requests) as timer records
- * with a reserved key and no delay, so that they share the timers' durable storage and index.
+ * with a reserved key prefix and no delay, so that they share the timers' durable storage and
+ * index.
  *
- * <p>The record is rewritten after each failed attempt. If the handler of the call's outcome fails,
- * that outcome is stored under the same key. One tombstone therefore ends a call at any stage (E9).
+ * <p>After a failed attempt, the leader appends a new record with the same key and the updated
+ * attempt count. If the call has finished, but the state machine's handler for its result or
+ * failure throws, that result or failure is also stored under the same key, so that only the
+ * handler is retried. One tombstone therefore ends a call at any stage (E9).
  */
 public final class ExternalCallRecords {
   private static final String PREFIX = "tidemark.call.";

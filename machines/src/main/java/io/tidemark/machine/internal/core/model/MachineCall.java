@@ -10,7 +10,8 @@ import java.nio.ByteBuffer;
  * serialized command or query for one state machine ID, but the operation can also select an
  * administrative request, such as retrying a failed timer.
  *
- * @param key the idempotency key, or the key of the timer that the operation names; empty for none
+ * @param key a command's idempotency key, or the argument of an administrative request, such as the
+ *     key of the timer to retry; empty for none
  */
 public record MachineCall(MachineOperation operation, String id, String key, Payload message) {
 

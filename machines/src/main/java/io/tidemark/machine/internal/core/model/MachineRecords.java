@@ -12,10 +12,10 @@ import java.util.List;
 /**
  * Defines how a state machine's events and snapshots are stored as log records.
  *
- * <p>The record key is the state machine's ID. A header holds the offset of its previous record, so
- * one state machine can be loaded without scanning the partition. Another header names the event's
- * class or marks a part of a snapshot. The keys of all other records, such as timers, begin with a
- * zero byte and a letter for their kind.
+ * <p>The record key is the state machine's ID. A header holds the offset of that state machine's
+ * previous record, so one state machine can be loaded without scanning the partition. Another
+ * header names the event's class or marks a part of a snapshot. The keys of all other records, such
+ * as timers, begin with a zero byte and a letter for their kind.
  */
 public final class MachineRecords {
   /** The header of an event, with its type in UTF-8. */
@@ -26,7 +26,7 @@ public final class MachineRecords {
 
   private static final String SNAPSHOT = "tidemark.snapshot";
 
-  /** For a timer: a stream of one record, which a replica can read back by its offset. */
+  /** The headers of a timer's record, which has no predecessor but can be read back by offset. */
   public static final List<Header> ALONE = List.of(new StreamLinkHeader(-1, 0).header());
 
   /** A snapshot in one record, which replaces all before it. */

@@ -126,7 +126,8 @@ public record MachineView(
   /**
    * @param sinceMs when the work was stored, in ms since the epoch; −1 if that is unknown
    * @param dueMs when it runs next; −1 unless it waits for a time
-   * @param attempts that have failed on this leader; work with any is parked
+   * @param attempts the number of failed attempts on this leader or, for an external call, on all
+   *     leaders
    * @param reason why it has failed, or waits
    */
   public record Progress(long sinceMs, long dueMs, long attempts, String reason, String trace) {}

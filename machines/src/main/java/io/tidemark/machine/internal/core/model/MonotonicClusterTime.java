@@ -18,7 +18,9 @@ import java.util.List;
  * <p>The leader occasionally writes the clock's reading to the log. Each replica continues from the
  * last logged reading with its own monotonic clock.
  *
- * <p>Invariant: between two logged readings, this clock advances by no more than the real time.
+ * <p>Invariant: the difference between two logged readings never exceeds the real time between
+ * them. The clock can lose time, for example while all replicas are down, so a delay may end late
+ * but not early.
  */
 public final class MonotonicClusterTime {
   public static final char KIND = 'w';

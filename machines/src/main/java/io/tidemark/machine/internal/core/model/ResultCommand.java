@@ -11,8 +11,9 @@ import java.util.UUID;
  * Running outcomes as commands gives their handlers the same atomicity, versioning and failure
  * handling as other commands. Clients cannot send one.
  *
- * @param asker a hash of the requesting state machine's topic ID, which keeps a deleted and
- *     recreated type from receiving its predecessor's replies; 0 for an external call
+ * @param asker a hash of the ID of the requesting state machine's topic, or 0 if the outcome does
+ *     not come from another state machine. If a state machine type is deleted and recreated, the
+ *     hash keeps the new type from receiving replies to the old type's messages
  * @param source the type name of the state machine that has replied, or empty for an external call
  */
 public record ResultCommand(long asker, String source, Payload request, Payload reply) {

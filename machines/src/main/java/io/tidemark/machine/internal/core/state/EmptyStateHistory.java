@@ -27,8 +27,9 @@ import java.util.TreeMap;
  * silently change every account. Replay therefore starts from the empty state that was in force at
  * the first event's offset (M10).
  *
- * <p>Invariant: the last empty state in the log is the current leader's. A new leader appends its
- * own if it differs.
+ * <p>Invariant: the last empty state in the log is that of the current leader's release, because a
+ * new leader appends its empty state if the last one differs. If that state does not fit into a
+ * record, the leader rejects requests to new state machines instead.
  */
 public final class EmptyStateHistory<S> {
   public static final char KIND = 'e';
@@ -198,7 +199,10 @@ public final class EmptyStateHistory<S> {
         && logic.mayDelete(state, version);
   }
 
-  /** Call it before a tombstone, in the same group. */
+  /**
+   * Records which empty state deleted state machines have. Call this before appending a tombstone,
+   * so that both records commit atomically.
+   */
   public void noteDeletion(ReplicatedStateLog log) {
     if (!hasNotedDeletion) {
       hasNotedDeletion = true;

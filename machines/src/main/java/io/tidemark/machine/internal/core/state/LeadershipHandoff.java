@@ -17,12 +17,14 @@ import java.util.function.Consumer;
  * Moves a partition's leadership away from a replica whose release of the application cannot read a
  * command or a state, as can happen during a rolling upgrade or rollback (M15).
  *
- * <p>The replica asks its peers whether they can. If one can, this replica reports itself unfit to
- * lead, and the affected request waits for the new leader instead of failing.
+ * <p>The replica asks the partition's other replicas whether they can read the data. If one can,
+ * this replica reports itself unfit to lead, so that the controller elects another leader. The
+ * affected request waits up to 10 seconds for the new leader before it fails.
  *
- * <p>Invariant: a leader declines to lead only while a peer claims the missing capability, and
- * keeps declining as a follower. Leadership therefore neither bounces back, nor moves because of
- * data that no replica can read.
+ * <p>Invariant: a leader reports itself unfit only while another replica says that it can do what
+ * the leader cannot, so data that no replica can read does not move the leadership. The former
+ * leader remains unfit as a follower for as long as that is the case, so the leadership does not
+ * bounce back.
  */
 public final class LeadershipHandoff {
   private static final long ROUND_NANOS = 1_000_000_000;

@@ -17,9 +17,10 @@ import java.util.List;
  * Computes the committed state of one in-memory state machine by applying its events and snapshots
  * in log order.
  *
- * <p>If a record is missing, an event handler throws, or the state's hash differs from the
- * leader's, the instance drops its state and remembers the reason (its fault), rather than serve
- * wrong data. The next readable snapshot makes it available again (M15).
+ * <p>If a record is missing or an event handler throws, the instance drops its state and remembers
+ * the reason (its fault), rather than serve wrong data. It does the same if the state's hash
+ * differs from the hash that a leader with the same application version stored with the event. The
+ * next readable snapshot makes the state machine available again (M15).
  */
 final class MachineInstance<S> {
   /** A snapshot, and the state that this replica had when it was taken (M16). */

@@ -28,9 +28,10 @@ import java.util.function.Predicate;
 
 /**
  * Holds the committed states of all state machines on one partition replica, and applies committed
- * records to them. They may not all fit into memory, so the least recently used are passivated:
- * only the offset of their last record is kept, from which they are reloaded on demand (M12). The
- * store also detects handlers that mutate a state, and states that differ from the leader's.
+ * records to them. They may not all fit into memory, so the least recently used are passivated: an
+ * index keeps the offset of each one's last record, from which the state is reloaded on demand
+ * (M12). The store also detects handlers that mutate a state, and states that differ from the
+ * leader's.
  *
  * <p>Invariant: every state machine that has records is either in the cache or in the index of
  * passivated state machines.
@@ -41,7 +42,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   /** Each comparison holds a snapshot's bytes. */
   private static final int MAX_COMPARISONS = 2;
 
-  /** A partition with fewer is not what fills the memory. */
+  /** Timers and messages may create this many state machines even if the memory is full. */
   private static final int ASSURED_MACHINES = 1_000;
 
   /**
@@ -150,7 +151,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     return result;
   }
 
-  /** Runs a list's condition outside of a command. */
+  /** Tests a state outside of a command, and fails if the test throws or mutates the state. */
   public boolean examine(MachineState<S> tip, Predicate<MachineState<S>> condition) {
     if (tip.state() == null) {
       throw unavailable(tip.id());

@@ -26,8 +26,9 @@ import java.util.Map;
  */
 public final class MachineWriter<S> {
   /**
-   * Attached to a record whose machine has a later one in the same group. Nobody can read the state
-   * between them, and a burst of small commands would otherwise keep a whole state for each.
+   * Replaces the state that is kept with an uncommitted record, once a later record of the same
+   * state machine will commit atomically with it. Nobody can read the state between the two, and a
+   * burst of small commands would otherwise keep a whole state in memory for each record.
    */
   public static final String SUPERSEDED = "superseded";
 

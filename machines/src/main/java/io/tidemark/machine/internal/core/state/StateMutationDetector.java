@@ -13,9 +13,11 @@ import java.util.function.Function;
  * Detects handlers that modify a large state in place instead of returning a new one, which would
  * make the leader differ from its followers (M14).
  *
- * <p>The usual check, a hash before and after the handler, covers only part of a large state. This
- * class therefore runs the handler on a copy first, and compares the whole copy. That is expensive,
- * so it checks the first few requests of each class, and then exponentially fewer.
+ * <p>Every request is checked by hashing the state before and after the handler, but that hash
+ * covers only part of a large state. This class therefore runs the handler on a copy first, and
+ * checks whether any part of the copy has changed. That is expensive, so it checks only the first 8
+ * requests of each command or query class, then the 16th, the 32nd and so on, and every request
+ * once a mutation has been found. States whose records exceed 256 KiB are not checked in this way.
  */
 final class StateMutationDetector<S> {
   private static final int FIRST_CALLS = 8;

@@ -31,8 +31,8 @@ import java.util.function.Supplier;
  * share one instance. A lock guards the queues, and application code never runs under that lock.
  *
  * <p>Invariant: a started attempt has exactly one outcome, which is a result or a failure. Even
- * after a timeout, the attempt counts against the limit until the function has returned and its
- * {@code CompletionStage} has completed or been cancelled.
+ * after a timeout, the attempt counts against the limit for as long as the function blocks its
+ * thread. Asynchronous work that continues after the timeout does not count.
  */
 public final class ExternalCallAttempts {
   /** A replica that is removed never reports the commit of its outcomes, so they expire. */

@@ -11,18 +11,20 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * Identifies the cause of a failure, so that an operator can treat all work that fails for the same
- * reason as one group.
+ * Identifies why a state machine's timer, message or external call has failed, so that an operator
+ * can retry or discard all items that fail for the same reason as one group.
  *
- * <p>Comparing exception messages would give each order its own group, because messages contain
- * IDs. Comparing only exception classes would merge "HTTP 503" with "HTTP 400", and an operator who
- * discards the invalid requests would also discard those that merely met an outage. The signature
- * therefore keeps the message, but masks the parts that vary from item to item.
+ * <p>Comparing exception messages would give each item its own group, because exception messages
+ * often contain values such as order IDs. Comparing only exception classes would merge "HTTP 503"
+ * with "HTTP 400", and an operator who discards the invalid requests would also discard those that
+ * merely met an outage. The signature therefore keeps the message, but masks the parts that vary
+ * from item to item.
  *
- * @param kind "call", "message", "timer" or "work item"
+ * @param kind "call", "message" or "timer", or "work item" if the kind is unknown or mixed
  * @param command the stored name of the command or call, without its schema version
  * @param exceptions the exception classes that the failure names
- * @param pattern the masked message; null if the signature stands for miscellaneous messages
+ * @param pattern the masked exception message, or null for a catch-all group that is used when
+ *     there are too many different messages
  */
 public record FailureSignature(
     String kind, String command, List<String> exceptions, String pattern) {

@@ -69,7 +69,10 @@ public final class MachineTimers {
     reset();
   }
 
-  /** Forgets what a leader has taken and parked, so that the next one tries all at once. */
+  /**
+   * Forgets which timers were running or had failed, so that they are due immediately when this
+   * replica next becomes the leader.
+   */
   void reset() {
     taken.clear();
     recent.clear();

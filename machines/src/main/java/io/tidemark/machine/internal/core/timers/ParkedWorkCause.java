@@ -5,7 +5,7 @@ package io.tidemark.machine.internal.core.timers;
  * failure reason, so that an operator can retry or discard them as a group.
  *
  * @param id identifies the cause in an operator's requests, and is the same in all partitions
- * @param kind "call", "message", "timer" or "work item"
+ * @param kind "call", "message" or "timer", or "work item" if the kind is unknown or mixed
  * @param command the stored name of the failing command or call
  * @param isMixed whether the items have different reasons, of which there were too many to give
  *     each its own cause

@@ -14,12 +14,13 @@ import java.util.TreeMap;
  * item is known only by its log offset, which keeps an entry small however long the item's ID and
  * exception message are.
  *
- * <p>An external call's record is rewritten after each failed attempt. Items are therefore ordered
- * by the offset of their first record, or a call could move past an operator who pages through
- * them.
+ * <p>An external call gets a new record, and thus a higher offset, after each failed attempt. Items
+ * are therefore ordered by the offset of their first record, so that a listing with several pages
+ * neither skips nor repeats a call.
  *
- * <p>Invariant: an item belongs to at most one cause, that of its latest failure. An item for which
- * there is no room belongs to none, and joins when it fails again after room has become free.
+ * <p>Invariant: an item belongs to at most one cause, that of its latest failure. The index holds
+ * up to 100,000 items, or fewer if memory is short. An item that does not fit is added when it
+ * fails again after room has become free.
  */
 public final class ParkedWorkIndex {
   private static final int MAX_CAUSES = 40;

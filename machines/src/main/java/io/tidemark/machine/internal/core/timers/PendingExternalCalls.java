@@ -13,10 +13,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Keeps the bookkeeping for a partition's unfinished external calls that does not fit into the
- * compact timer index, where the calls themselves are tracked. It assigns each Java class of call,
- * such as {@code ChargeCard}, a small number under which calls of that class are queued, and tracks
- * when calls began, so that metrics can report the age of the oldest.
+ * Keeps additional data about a partition's unfinished external calls (side effects such as HTTP
+ * requests). The calls themselves are indexed together with the timers, in entries of only two
+ * longs. Such an entry has no room for a class name, so this class assigns each Java class of call,
+ * such as {@code ChargeCard}, a small number that selects the call's queue. It also tracks when the
+ * calls began, so that metrics can report the age of the oldest.
  */
 public final class PendingExternalCalls {
   private static final long COHORT_MS = 1_000;

@@ -6,9 +6,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Caches the records of timers that the leader has just appended and that are due within ten
- * seconds. A timer's command is normally read back from the log when it fires, which costs reading
- * its whole record batch.
+ * Caches the records of timers that the leader has just appended with a delay of at most ten
+ * seconds, as far as memory allows. A timer's command is normally read back from the log when it
+ * fires, which costs reading its whole record batch.
  */
 final class ShortTimerCache {
   private static final long MAX_DELAY_MS = 10_000;

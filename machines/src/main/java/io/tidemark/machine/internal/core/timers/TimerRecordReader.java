@@ -12,9 +12,9 @@ import java.util.Queue;
 import java.util.function.Consumer;
 
 /**
- * Fetches the records of due timers from the log, because the leader keeps only their offsets in
- * memory. A bounded number of reads run concurrently, but the results are handed out in request
- * order, so that timers fire in the order in which they were due.
+ * Fetches the records of due timers from the log, because the leader's timer index holds their
+ * offsets but not their commands. A bounded number of reads run concurrently, but the results are
+ * handed out in request order, so that a slow read does not change the order in which timers fire.
  */
 final class TimerRecordReader {
   private static final int MAX_TIMERS = 128;
