@@ -1,8 +1,9 @@
 package io.tidemark.common;
 
 /**
- * A call of the replicated journal has failed. The message names the entity and the remedy. After
- * {@link ErrorCode#REQUEST_TIMED_OUT}, a write may be stored or not.
+ * Reports that an operation on the replicated journal has failed, such as an entity's write or
+ * recovery, a query or a journal migration. After {@link ErrorCode#REQUEST_TIMED_OUT}, it is
+ * unknown whether a write was stored.
  *
  * <p>Expect these error codes:
  *

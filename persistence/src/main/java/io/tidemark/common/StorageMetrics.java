@@ -1,8 +1,9 @@
 package io.tidemark.common;
 
 /**
- * Receives events about the storage on the thread that did the work. Implementations must be
- * thread-safe and must not block.
+ * Lets an application monitor the local journal, which stores replicas' logs and the events of
+ * local persistent actors on the node's disk. Each method is called on the thread that did the
+ * reported work. Implementations must be thread-safe and must not block.
  *
  * <p>To receive these events, implement this interface with a public constructor without arguments,
  * and set {@code tidemark.storage.metrics} to the class's name. {@code TidemarkStorage.metrics()}

@@ -3,8 +3,10 @@ package io.tidemark.storage;
 import io.tidemark.internal.journal.metrics.StorageCounters;
 
 /**
- * An immutable snapshot of the local storage's counters since it was opened. A commit that
- * coincides with the snapshot may be included in only some of the counters.
+ * An immutable snapshot of how much the local journal has written, flushed and recovered since this
+ * node opened its storage directory. An entry is one persisted event, and a commit is a group of
+ * entries that are written to disk together. A commit that coincides with the snapshot may be
+ * included in only some of the counters.
  */
 public final class StorageStatistics {
   private final StorageCounters.Snapshot counted;
@@ -53,12 +55,15 @@ public final class StorageStatistics {
     return counted.segments();
   }
 
-  /** Returns the number of flushes to disk. */
+  /**
+   * Returns the number of commits that waited for a flush to disk. Background flushes, such as
+   * those of the flush policy {@code os}, are not counted.
+   */
   public long flushes() {
     return counted.flush().count();
   }
 
-  /** Returns the total duration of all flushes in nanoseconds. */
+  /** Returns the total duration of the {@link #flushes} in nanoseconds. */
   public long flushNanos() {
     return counted.flush().sumNanos();
   }

@@ -27,7 +27,10 @@ public record ArchiveListing(List<ObjectName> names) {
     return new ArchiveListing(folder.list(0, Integer.MAX_VALUE));
   }
 
-  /** The objects with the range's records as they were written. Lists no older ones. */
+  /**
+   * Lists the folder from the range's start on, and returns the objects that hold the range's
+   * records as they were originally uploaded. Compacted copies (bases) are left out.
+   */
   public static CoveringObjects uploadsOf(LogRange range, PartitionFolder folder) {
     List<ObjectName> names =
         range.start() == range.end()
@@ -68,7 +71,10 @@ public record ArchiveListing(List<ObjectName> names) {
         .orElse(List.of());
   }
 
-  /** Leaves out each object whose offsets another one has, so that offsets count once. */
+  /**
+   * Returns the range's objects that end above {@code from} and belong to the base (null for the
+   * original uploads). An object is left out if another object contains all of its offsets.
+   */
   private List<ObjectName> chain(LogRange range, Base base, long from) {
     List<ObjectName> chain = new ArrayList<>();
     List<ObjectName> parts =
@@ -145,7 +151,10 @@ public record ArchiveListing(List<ObjectName> names) {
         : base.get(0).base();
   }
 
-  /** The rule of {@link #deleteUnneeded}, for the records within an object. */
+  /**
+   * Returns which records no backup needs, by the same rule as {@link #deleteUnneeded}. This is for
+   * objects that cannot be deleted, because they also contain needed records.
+   */
   ErasableRecords erased(LogRange oldest, LogRange newest) {
     Base kept = keptBase(oldest, newest);
     return new ErasableRecords(

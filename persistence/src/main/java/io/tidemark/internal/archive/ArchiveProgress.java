@@ -38,8 +38,8 @@ public record ArchiveProgress(
     long wallClockMs) {
 
   /**
-   * Reads the trailer at the archived offset. If it is lost, the object does not count, so that its
-   * records are uploaded again.
+   * Determines how far the listed objects reach, and reads the producer state from the last object.
+   * If that object is missing or damaged, it is ignored, so that its records are uploaded again.
    *
    * @param uploaded an object whose trailer is known; may be null
    */

@@ -5,9 +5,10 @@ package io.tidemark.internal.archive;
  * storage.
  *
  * @param url the location of the object store, such as a shared directory or an {@code s3://} URL
- * @param uploadIntervalMs a record waits at most this long before its upload begins
+ * @param uploadIntervalMs how long a leader collects committed records before it uploads them. An
+ *     open transaction or a slow store can delay the upload further
  * @param baseIntervalMs the age at which the uploaded full copy of a compacted log (its base) is
- *     replaced by a new one
+ *     replaced, provided that compaction has rewritten the log since
  * @param objectBytes an upload also begins as soon as this many bytes of records are waiting
  */
 public record ArchiveSettings(

@@ -21,7 +21,7 @@ import java.util.List;
  */
 public sealed interface ArchiveTask {
 
-  /** The leader's log, with its own epoch. */
+  /** The state of the leader's log, whose latest leader epoch is that of this leader. */
   LogState log();
 
   /**

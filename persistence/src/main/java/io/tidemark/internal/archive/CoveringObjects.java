@@ -30,7 +30,10 @@ public record CoveringObjects(long start, long end, List<ObjectName> objects) {
     return next;
   }
 
-  /** The end of the last offsets below this one that no object has; 0 if there are none. */
+  /**
+   * Returns the end of the last gap below the offset, that is, of the last run of offsets that no
+   * object contains; 0 if there is no gap.
+   */
   public long lastGapEnd(long offset) {
     long next = offset;
     for (ObjectName object = objectAt(next - 1); object != null; object = objectAt(next - 1)) {

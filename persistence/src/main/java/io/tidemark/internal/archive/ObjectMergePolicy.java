@@ -11,7 +11,8 @@ import java.util.List;
  * object is not rewritten whenever a small one follows it.
  *
  * <p>Invariant: a merged object has at least {@code minObjects / 2} times the size of its largest
- * source. With the default of 8 objects, a byte is therefore rewritten at most seven times.
+ * source. With the default of 8 objects, each merge thus at least quadruples the size, which keeps
+ * the same records from being merged over and over.
  *
  * @param minObjects the minimum number of objects in one merge
  * @param maxBytes the maximum size of a merged object's batches
@@ -28,8 +29,8 @@ public record ObjectMergePolicy(int minObjects, long maxBytes, long periodMs) {
   private static final int MAX_ENDS_LENGTH = 140;
 
   /**
-   * Retention deletes whole objects, so each is only a small share of it. A negative limit keeps
-   * all.
+   * Returns the policy for a topic's retention limits, where a negative limit means unlimited.
+   * Retention deletes whole objects, so a merged object may cover only a small share of each limit.
    */
   public static ObjectMergePolicy forRetention(long bytes, long ms) {
     return new ObjectMergePolicy(

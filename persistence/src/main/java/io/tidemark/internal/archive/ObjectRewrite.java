@@ -91,7 +91,10 @@ public final class ObjectRewrite {
     return this;
   }
 
-  /** Continues the ends with those of the next source. The first end stays. */
+  /**
+   * Extends the new object's {@link ObjectName#ends} with those of the next source object. The
+   * list's first element never changes.
+   */
   static void addEnds(ObjectName source, List<End> ends) {
     for (End each : source.ends()) {
       End known = ends.get(ends.size() - 1);

@@ -22,12 +22,12 @@ import java.util.List;
  * to the object store as one object. It appends an {@link ObjectTrailer} with an index and the
  * producer state, so that the object can be used without the local log.
  *
- * @param limit the offset at which to stop; not above the last stable offset, so that the log knows
- *     how each transaction of the object ends
+ * @param limit the offset at which to stop at the latest; not above the last stable offset, so that
+ *     the log knows how each transaction of the object ends
  * @param before the state of the idempotent producers at {@code from}
  * @param base null unless the object is a part of a base, that is, of a full copy of a compacted
  *     log
- * @param maxBytes the object ends with the read that reaches this size
+ * @param maxBytes the size at which to stop adding batches. The object may be somewhat larger
  */
 public record ObjectUpload(
     LogState log,

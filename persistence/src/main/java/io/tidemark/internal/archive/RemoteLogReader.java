@@ -212,9 +212,10 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
   }
 
   /**
-   * The event with which a follower takes over its leader's remote part.
+   * Builds the event with which a follower adopts the records that its leader has only in the
+   * object store, without downloading them.
    *
-   * @param epoch that of the record before the local start
+   * @param epoch the leader epoch of the record before {@code localStart}
    */
   public CompletableFuture<RemotePartInstalled> install(long start, long localStart, int epoch) {
     var key = List.of(folder, start, localStart, epoch);

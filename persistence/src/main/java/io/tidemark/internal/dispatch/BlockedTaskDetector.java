@@ -6,8 +6,10 @@ import java.lang.management.ThreadMXBean;
 
 /**
  * Detects that a task is blocking a thread of the {@link ElasticThreadPool}, so that the pool can
- * start another thread. A task counts as blocked if its thread is waiting in two consecutive
- * samples, or if it has run for 200 ms.
+ * start another thread. The pool samples each busy thread every few milliseconds. A task counts as
+ * blocked if two consecutive samples find its thread waiting or in native code, such as a socket
+ * read, or if it has run for 200 ms. Brief waits to enter a {@code synchronized} block do not
+ * count.
  *
  * <p>The running time is the sum of the planned sampling intervals. If it came from a clock, a
  * garbage collection pause would make every task look blocked.

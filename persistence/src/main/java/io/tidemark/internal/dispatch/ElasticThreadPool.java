@@ -46,7 +46,8 @@ public final class ElasticThreadPool implements Executor {
 
     /**
      * @param width how many of its tasks run at a time, without the blocked ones
-     * @param ceiling it waits while the pool has so many busy threads; the rest is for other lanes
+     * @param ceiling the queue gets no further thread while this many of the pool's threads are
+     *     busy, which reserves the remaining threads for other queues
      */
     private TaskQueue(int width, int maxThreads, int ceiling) {
       this.width = width;
@@ -63,7 +64,10 @@ public final class ElasticThreadPool implements Executor {
       dispatch();
     }
 
-    /** Takes all tasks out of the list. A lane of width 1 wakes at most one thread for them. */
+    /**
+     * Moves all tasks from the list to this queue. If the queue runs one task at a time, at most
+     * one thread is woken for them.
+     */
     public void drain(List<Runnable> batch) {
       if (!batch.isEmpty()) {
         synchronized (ElasticThreadPool.this) {
@@ -167,7 +171,10 @@ public final class ElasticThreadPool implements Executor {
     return new TaskQueue(parallelism, MAX_THREADS / 2, MAX_THREADS);
   }
 
-  /** Waits for no other lane. For deadlines, and for results that a running task may wait for. */
+  /**
+   * Returns the queue that is served before all others. Use it for timeouts, and for results that a
+   * running task may be blocked on.
+   */
   public TaskQueue urgent() {
     return urgent;
   }
@@ -190,8 +197,9 @@ public final class ElasticThreadPool implements Executor {
   }
 
   /**
-   * Whether a task has not ended. The results of its calls are then {@link #urgent}: in their own
-   * lane, they could wait behind more blocking callbacks than there are threads.
+   * Returns whether a task is still running, and may therefore be blocked on a request that it has
+   * made. The result must then be delivered through {@link #urgent}, because in an ordinary queue
+   * it could wait behind more blocking callbacks than there are threads.
    */
   public boolean isRunning(long task) {
     Worker worker = task == 0 ? null : workers[(int) (task % MAX_THREADS)];

@@ -11,8 +11,9 @@ import java.util.function.LongSupplier;
  * handing them to a thread pool. A request that passes through three actors thus needs only one
  * thread. Under light load, waking other threads would cost more than processing the request.
  *
- * <p>Once 32 tasks are waiting or the thread has been busy for 1 ms, further tasks go to the thread
- * pool, so that heavy load is still spread over several threads.
+ * <p>{@link TrampolineExecutor} submits the actors' tasks here. Once 32 tasks are waiting or the
+ * thread has been busy for 1 ms, further tasks go to the thread pool, so that heavy load is still
+ * spread over several threads.
  */
 public final class Trampoline {
   static final int MAX_TASKS = 32;
@@ -30,8 +31,8 @@ public final class Trampoline {
   private Trampoline() {}
 
   /**
-   * Runs the task, and then the tasks that it submitted. The caller gets an exception of the first
-   * task after that.
+   * Runs the task, and then the tasks that it submitted. If the first task throws, the caller
+   * receives the exception after the other tasks have run.
    */
   public static void run(Runnable first) {
     run(first, System::nanoTime);

@@ -9,18 +9,18 @@ import java.util.Optional;
  *
  * @param deleted highest sequence number that is deleted
  * @param highest the last sequence number
- * @param entries number of entries
+ * @param entries the number of readable events that are not deleted
  * @param segments number of segment files
  * @param bytes size of all segment files
- * @param unfinished bytes of an unfinished write that the next start will truncate; the write was
- *     never safely on disk
+ * @param unfinished the number of bytes that look like a write interrupted by a crash, which the
+ *     node's next start will truncate
  * @param waiting the number of this ID's writes in the journal's shared write-ahead log, which the
  *     node's next start will copy into the segment files
  * @param snapshots number of snapshots
  * @param offsets the record offsets if the persistence ID belongs to a replica's log; otherwise
  *     empty
- * @param damages all damage that was found, lowest sequence number first; empty when the log is
- *     intact
+ * @param damages the damage that was found; empty when the log is intact. The check of the segment
+ *     files ends at the first damaged event
  */
 public record LogInspectionReport(
     String persistenceId,

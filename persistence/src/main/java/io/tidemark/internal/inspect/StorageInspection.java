@@ -23,8 +23,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Inspects a storage directory without changing it. It creates, changes and locks no file, so the
- * directory may be a copy or in use by a running node.
+ * Lists and verifies the logs in a node's storage directory. It creates and changes no file, and
+ * keeps no lock, so the directory may be a copy or in use by a running node.
  *
  * <p>This is the entry point for the {@code tidemark log} commands. In addition to the checksum
  * checks of {@link ReadOnlyStorage}, it decodes and replays the events of replicas' logs.

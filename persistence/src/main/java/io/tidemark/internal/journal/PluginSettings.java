@@ -8,14 +8,14 @@ import java.util.List;
 
 /**
  * Reads and validates the settings of the local journal's Akka Persistence plugins, such as their
- * dispatchers and flush policies. Akka creates a plugin only on first use, so all plugins are
- * checked in advance to reveal a wrong setting early.
+ * dispatchers and flush policies. Akka creates a plugin only on first use, so the built-in plugins
+ * are checked in advance to reveal a wrong setting early.
  */
 public final class PluginSettings {
   /**
-   * Partitions have their own plugin instances that share the application's writers. The
-   * configuration does not express this by reference, because overrides of a loaded block would not
-   * reach its references.
+   * The prefix of the journal plugins for partitions. Each shares the writer threads and the flush
+   * policy of the plugin with the same name below {@code tidemark.journal}. That link is made in
+   * code, because a HOCON substitution would not see overrides of an already loaded configuration.
    */
   public static final String LOG_JOURNALS = "tidemark.log-journal.";
 

@@ -15,7 +15,8 @@ import java.time.Duration;
 import java.util.OptionalInt;
 
 /**
- * The settings below {@code tidemark.storage}; {@code reference.conf} explains each of them.
+ * The validated settings for a node's storage directory and local journal. Most are below {@code
+ * tidemark.storage}, where {@code reference.conf} explains them.
  *
  * @param temporary whether the node stores its data in a new subfolder that is deleted when the
  *     actor system terminates
@@ -23,7 +24,8 @@ import java.util.OptionalInt;
  * @param minFreeBytes free disk space that producers must not use
  * @param writeBufferBytes size of the write buffer pool
  * @param writeAheadBytes the size of each of the two write-ahead files of a journal writer thread
- * @param scrubInterval time in which the background check for damage reads every file once
+ * @param scrubInterval time in which the background check for damage reads every log and snapshot
+ *     once
  */
 record StorageSettings(
     Path directory,

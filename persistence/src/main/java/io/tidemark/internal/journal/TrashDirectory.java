@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import java.util.UUID;
 
 /**
- * Deletes the folders of logs in two steps. A folder is first renamed into a trash directory, which
- * is atomic, so that a crash cannot leave a partly deleted log in use. The rename also works on a
- * full disk. The files are then deleted in the background.
+ * Deletes the folders of logs in two steps. A folder is first renamed to {@code <random
+ * ID>.deleted} in the storage directory. The rename is atomic, so a crash cannot leave a partly
+ * deleted log in use. It also works on a full disk. The files are then deleted in the background.
  */
 final class TrashDirectory {
   private static final String SUFFIX = ".deleted";

@@ -7,9 +7,9 @@ import java.nio.ByteBuffer;
  * tombstones it left to expire. The next pass continues from this result.
  *
  * <p>A pass removes a record because a later record supersedes it. The compacted log is therefore
- * only valid together with all records below the <em>cleaned high watermark</em>, which was the
- * pass's limit for committed records. A log that is truncated below that offset has to be fetched
- * again.
+ * only valid together with all records below the <em>cleaned high watermark</em>, the offset up to
+ * which the pass treated the log as committed. A log that is truncated below that offset has to be
+ * fetched again.
  *
  * <p>Invariant: {@code firstDirty} ≤ {@code end} ≤ {@code highWatermark}.
  *
@@ -19,7 +19,7 @@ import java.nio.ByteBuffer;
  * @param firstDirty the first offset whose record has not yet been used to remove older records
  *     with the same key
  * @param tombstonesRemovedBelow no pass has removed an expired tombstone at or above this offset
- * @param expiring the tombstones that expire next
+ * @param expiring the tombstones whose retention period ({@code delete.retention.ms}) is running
  */
 public record CleanedRange(
     long start,

@@ -13,7 +13,7 @@ import java.util.List;
  * @param scan the last search for superseded records
  * @param erasure how far deleted data has been removed from the files
  * @param backlog the records that this replica fetched while catching up, and that no complete pass
- *     has seen
+ *     has seen. Deletions among them may already be overdue for erasure
  * @param sweptAt when this replica last rewrote its log; 0 if it has not done so since it created
  *     or copied the log. It increases with each rewrite, even if the clock goes back
  */

@@ -14,9 +14,9 @@ import java.nio.ByteBuffer;
  *     its key
  * @param completed the start time and log end offset of the newest pass whose removed records are
  *     gone from all files
- * @param pending the same for the pass that counts as completed once the log is compacted up to
- *     that offset. It differs from {@code completed} if compaction had to stop at an open
- *     transaction or at records that were not backed up yet
+ * @param pending the start time and log end offset of a pass that may have had to stop early, at an
+ *     open transaction or at records that were not backed up yet. It becomes {@code completed} once
+ *     the log has been compacted up to that offset
  * @param remains the tombstones and stored command replies that may still reveal deleted data, and
  *     that a later pass must erase
  */

@@ -1,8 +1,9 @@
 package io.tidemark.internal.log;
 
 /**
- * Marks exceptions that mean that a log's own records are missing or damaged. Reading again does
- * not help, but another replica can restore the log.
+ * Marks the exceptions that mean that a log's data on the local disk is missing or corrupt, as
+ * opposed to a temporary failure such as a full disk. Retrying does not help, so a replica's log
+ * must be repaired from the other replicas.
  */
 public interface LogDamage {
 

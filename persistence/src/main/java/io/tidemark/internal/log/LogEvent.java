@@ -115,7 +115,10 @@ public sealed interface LogEvent {
   /** The high watermark, recorded while no records are appended. */
   record HighWatermarkCheckpointed(long highWatermark) implements LogEvent {}
 
-  /** The leader has named the producers of the batches that this replica never had. */
+  /**
+   * The leader has supplied the IDs of producers whose batches were removed before this replica
+   * could fetch them.
+   */
   record ProducersLearned(EarlierProducers earlier) implements LogEvent {}
 
   /**

@@ -9,10 +9,10 @@ import java.util.function.Consumer;
  * Counts the heap that one component, such as a partition's cache, uses of the node's {@code
  * MemoryBudget}, and tells the component whether it may take more or should release some.
  *
- * <p>Each account draws on a shared pool and has an owner, such as a topic. An owner's accounts
- * together may take at most 8/9 of what the other owners leave, so that one topic cannot exhaust
- * the pool. The limit is advisory: {@link #add} always succeeds. This class is thread-safe, and
- * never waits for memory.
+ * <p>Each account draws on a shared pool and has an owner, such as a topic. As a rule, an owner's
+ * accounts together may take at most 8/9 of what the other owners leave, so that one topic cannot
+ * exhaust the pool. The limit is advisory: {@link #add} always succeeds. This class is thread-safe,
+ * and never waits for memory.
  */
 public final class MemoryAccount {
   /**
@@ -106,7 +106,10 @@ public final class MemoryAccount {
     return categoryPool == null ? pool : categoryPool;
   }
 
-  /** Counts also beyond the limit, since a replica must apply what is committed. */
+  /**
+   * Changes the number of bytes in use. This succeeds even beyond the limit, because a replica must
+   * apply what is committed.
+   */
   public synchronized void add(long change) {
     if (change != 0 && !isClosed) {
       bytes += change;

@@ -9,12 +9,13 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Packs the records that survive log compaction into new batches, merging small remainders to save
- * batch headers. The records keep their offsets, timestamps, content and compression codec.
+ * Packs the records that survive log compaction into new batches, merging what is left of several
+ * batches to save batch headers. The records keep their offsets, timestamps, content and
+ * compression codec.
  *
  * <p>Invariant: the offset ranges of the new batches cover every offset of the old ones, with the
  * same leader epochs, so a gap between batches always means lost data. Compaction keeps only
- * committed records, so the transactional flag is cleared on all batches except commit and abort
+ * committed records, so it clears the transactional flag on all batches except commit and abort
  * markers.
  */
 public final class BatchRewriter {

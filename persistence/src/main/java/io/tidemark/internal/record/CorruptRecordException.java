@@ -5,7 +5,8 @@ import io.tidemark.common.TidemarkException;
 
 /**
  * Thrown when bytes from a client, another node or the disk are not a valid record batch, for
- * example because the checksum is wrong. The message gives the position or offset and the reason.
+ * example because the checksum is wrong. The message gives the reason and, where known, the
+ * position or offset.
  */
 public class CorruptRecordException extends TidemarkException {
   public CorruptRecordException(String message) {
@@ -20,7 +21,10 @@ public class CorruptRecordException extends TidemarkException {
     super(error, cause.getMessage(), cause);
   }
 
-  /** The same fault in a batch whose checksum is right, so that its sender has made it. */
+  /**
+   * Returns this exception with the code {@code INVALID_RECORD}. Use it if the batch's checksum is
+   * right, which shows that the sender built the batch wrongly.
+   */
   CorruptRecordException asInvalid() {
     return new CorruptRecordException(ErrorCode.INVALID_RECORD, this);
   }

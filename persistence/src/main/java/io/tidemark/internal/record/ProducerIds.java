@@ -17,7 +17,10 @@ import java.util.stream.Stream;
  * one user cannot displace the producers of the others.
  */
 public final class ProducerIds {
-  /** The principal's number of the application, of nodes, and of clients without a login. */
+  /**
+   * The principal number in the IDs issued to the application, to nodes and to unauthenticated
+   * clients.
+   */
   public static final int NO_PRINCIPAL = 0;
 
   public static final int MAX_PRINCIPAL = (1 << 23) - 1;

@@ -9,7 +9,8 @@ import java.util.List;
  * are overwritten.
  *
  * @param offset its offset in the log
- * @param timestamp the producer's timestamp, in milliseconds since the epoch
+ * @param timestamp the producer's timestamp, or the leader's if the topic uses log append time, in
+ *     milliseconds since the epoch
  * @param key null when absent, which is not the same as empty
  * @param value null when absent (a tombstone), which is not the same as empty
  * @param headers in the order in which the producer added them; never null

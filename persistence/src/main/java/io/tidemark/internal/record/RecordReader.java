@@ -12,8 +12,8 @@ import java.util.List;
 
 /**
  * Iterates over the records of a batch. {@link #next} checks a whole record and stores only the
- * positions of its parts, so validating a batch allocates no memory. {@link #record} creates a
- * {@code Record} for the current position when the caller needs one.
+ * positions of its parts, so validating a batch allocates nothing per record. {@link #record}
+ * creates a {@code Record} for the current position when the caller needs one.
  */
 public final class RecordReader {
   /**

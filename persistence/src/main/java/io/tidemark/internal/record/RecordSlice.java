@@ -8,12 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Describes a piece of consecutive record batches that can be read and verified on its own.
+ * Describes a byte range within stored record batches that can be read and verified on its own.
  *
  * <p>A batch of the replicated journal can hold the events of hundreds of entities, and its
  * checksum covers all of them. So that one event can be loaded without reading the whole batch, the
- * index of a segment divides the batches into slices, which are cut between two records. A slice
- * has its own checksum, and repeats the header fields that are needed to decode its records.
+ * index of a local journal file divides the batches into slices, which are cut between two records.
+ * A slice has its own checksum, and repeats the header fields that are needed to decode its
+ * records.
  *
  * @param firstOffset the lowest offset that the slice covers
  * @param position the position of its first byte in the buffer that was split

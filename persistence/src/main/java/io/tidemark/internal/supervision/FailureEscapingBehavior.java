@@ -8,8 +8,9 @@ import akka.actor.typed.javadsl.Behaviors;
 import io.tidemark.internal.text.EscapedException;
 
 /**
- * Wraps a behavior so that its exceptions are safe to log. Akka's supervision logs the exception of
- * a failed actor with its own logger, which would print user input in the message as it is.
+ * Wraps a behavior to escape line breaks and control characters in its exceptions, with which user
+ * input could otherwise forge log lines. Akka's supervision logs the exception of a failed actor
+ * with its own logger, which would print user input in the message as it is.
  *
  * <p>This is not a {@code BehaviorInterceptor}, because Akka would allocate a new wrapper for each
  * message.

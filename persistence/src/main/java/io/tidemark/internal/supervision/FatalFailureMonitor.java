@@ -71,7 +71,7 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
     failure.complete(new FatalFailure(reason, message));
   }
 
-  /** Fails the node, unless it is ending anyway. */
+  /** Fails the node, unless it is already shutting down. */
   public void failed(String part, Throwable cause) {
     if (!isEnding()) {
       LOG.error("Tidemark's {} has failed, and only a new actor system repairs that", part, cause);
@@ -124,7 +124,10 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
     thread.start();
   }
 
-  /** The node fails if the task throws. Use it also for a schedule, which would end silently. */
+  /**
+   * Wraps a task so that the node fails if the task throws. Use it for periodic tasks too, because
+   * an executor silently stops repeating a task that has thrown.
+   */
   public Runnable vital(Runnable task) {
     return () -> {
       try {

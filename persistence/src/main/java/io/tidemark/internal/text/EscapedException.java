@@ -7,9 +7,10 @@ import java.util.Set;
 import scala.util.control.NonFatal;
 
 /**
- * Stands in for an exception that is not safe to log. Logging backends print the messages of an
- * exception, its causes and its suppressed exceptions as they are, and these often quote user
- * input. The copy has the original's class name and escaped message, and the same stack trace.
+ * Stands in for an exception whose text contains line breaks or control characters, which could
+ * forge log lines. Logging backends print the messages of an exception, its causes and its
+ * suppressed exceptions as they are, and these often quote user input. The copy has the original's
+ * class name and escaped message, and the same stack trace.
  */
 public final class EscapedException extends RuntimeException {
   private static final long serialVersionUID = 1L;

@@ -9,7 +9,7 @@ import java.lang.annotation.Target;
  * Marks a metadata record, message, field or enum constant with the {@link FeatureLevel}
  * (cluster-wide format version) that introduced it. While the cluster is at a lower level, some
  * nodes may not understand it. The type or constant must then not be used, and the field must be 0,
- * false or empty.
+ * false or empty unless it is {@link #ignorable}.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE, ElementType.RECORD_COMPONENT, ElementType.FIELD})

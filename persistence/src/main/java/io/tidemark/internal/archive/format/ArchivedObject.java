@@ -155,7 +155,8 @@ public record ArchivedObject(
   }
 
   /**
-   * The event for a log whose local part begins at this object's end.
+   * Returns the event with which a replica adopts all records up to this object's end without
+   * downloading them. The replica's local log then begins at that offset.
    *
    * @param range the log; it includes this object
    */

@@ -14,19 +14,22 @@ import java.util.regex.Pattern;
  * folder is enough to find a record, and no separate catalogue has to be kept consistent. Names
  * sort by end offset.
  *
- * @param end the offset after its last batch
+ * <p>Small uploads are later merged into one object. After an unclean leader election, only the
+ * beginning of such an object may still belong to the log, so the name also says at which offsets a
+ * reader can stop using the object.
+ *
+ * @param end the offset after the object's last batch
  * @param first the offset of its first batch
  * @param epoch the leader epoch of its last batch. Merged objects and the parts of a {@link Base}
- *     (a full copy of a compacted log) can have several
+ *     (a full copy of a compacted log) can also contain earlier epochs
  * @param maxTimestamp the latest timestamp of its records in ms since the epoch; 0 for none
- * @param uploadedAt time on the leader's clock, ms since the epoch. A rewritten object is 1 ms
- *     later than its latest source
+ * @param uploadedAt the time of the upload on the leader's clock, in ms since the epoch. An object
+ *     that was built from other objects has the latest of their times plus 1 ms
  * @param bytes the size of the object's batches, without the index that follows them
  * @param base null unless the object is a part of a base
- * @param ends the offsets and epochs with which a reader can use only the beginning of an object
- *     that was merged from several uploads: first the lowest offset for which the object stores the
- *     producer state, and then the end of each epoch from there on. An object that was never merged
- *     has only its own end
+ * @param ends first the lowest offset at which a reader can stop, because the producer state is
+ *     known from there on, and then the end offset of each leader epoch that follows. For an object
+ *     that was never merged, the only element is the object's end
  */
 public record ObjectName(
     long end,
@@ -125,7 +128,10 @@ public record ObjectName(
     return List.copyOf(ends);
   }
 
-  /** The steps from the last end back to the first. They are shorter than the ends themselves. */
+  /**
+   * Encodes the ends for an object's name, from the last back to the first. It writes the
+   * differences between neighbours, which are shorter than the full offsets and epochs.
+   */
   public static String textOf(List<End> ends) {
     StringBuilder text = new StringBuilder();
     for (int i = ends.size() - 1; i > 0; i--) {

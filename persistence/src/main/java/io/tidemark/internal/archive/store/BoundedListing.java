@@ -6,13 +6,14 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * Collects the result of a listing from the names that an object store returns, in any order. Nodes
+ * Collects, filters and sorts the names that an object store returns when a folder is listed. Nodes
  * read and delete what a listing contains, so names that are invalid or outside of the requested
  * folder are left out, and so are the files that file managers and copy tools leave behind ({@link
  * StrayFiles}).
  *
- * <p>Invariant: the names take at most {@link StoreLimits#MAX_METADATA_BYTES}. A longer listing
- * fails instead of being truncated, because its reader would conclude that objects are missing.
+ * <p>Invariant: the collected names take at most {@link StoreLimits#MAX_METADATA_BYTES} of heap. A
+ * longer listing fails instead of being truncated, because its reader would conclude that objects
+ * are missing.
  */
 public final class BoundedListing {
   private static final int OVERHEAD_BYTES = 80;

@@ -4,8 +4,8 @@ import java.util.regex.Pattern;
 
 /**
  * The limits on names and reads that every {@link ObjectStore} applies. Others may be able to write
- * to the store, so a name that comes from it must not lead out of it, and the size of an object
- * must not decide how much memory a node allocates.
+ * to the store, so a name that is read from the store must not be a path to somewhere outside, such
+ * as {@code ../x}, and the size of an object must not decide how much memory a node allocates.
  */
 public final class StoreLimits {
   /** The most heap that one listing, or the bytes of one backup manifest, may take. */

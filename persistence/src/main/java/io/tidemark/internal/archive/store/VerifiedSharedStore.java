@@ -9,9 +9,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Wraps a node's {@link ObjectStore}, and checks that the other nodes use the same store. With a
- * missing mount or the wrong bucket, a leader would upload records where no other node can read
- * them, and the replicas of a tiered topic would then delete their local copies.
+ * Wraps a node's {@link ObjectStore}, and checks that at least one other node uses the same store.
+ * With a missing mount or the wrong bucket, a leader would upload records where no other node can
+ * read them, and the replicas of a tiered topic would then delete their local copies.
  *
  * <p>Each node writes the empty object {@code <cluster id>/nodes/<id>}. In a cluster of several
  * nodes, writes and listings in the cluster's folder fail unless another node's object is visible.

@@ -6,7 +6,7 @@ import java.nio.file.Path;
  * Says where a check of the journal's files found missing, unreadable or inconsistent data.
  *
  * @param position bytes from the start of the file
- * @param sequenceNr the first affected sequence number
+ * @param sequenceNr the first affected sequence number; 0 if it is unknown
  * @param what description of the damage
  */
 public record DamageReport(Path file, long position, long sequenceNr, String what, Kind kind) {

@@ -13,11 +13,12 @@ import java.util.Optional;
  * @param entries number of entries above {@code deleted}
  * @param segments number of segment files
  * @param bytes size of all segment files
- * @param unfinished bytes of an unfinished write that a start will truncate; the write was never
- *     safely on disk. 0 while the directory is in use, because the write may still finish
+ * @param unfinished the number of bytes that look like a write interrupted by a crash, which the
+ *     node's next start will truncate. 0 while the directory is in use, because the write may still
+ *     finish
  * @param waiting the number of this ID's writes in the journal's shared write-ahead log. The
  *     segment files may lack these writes until the node's next start copies them back
- * @param damage the first damage; later entries cannot be read
+ * @param damage the first damage; later entries are not checked
  */
 public record LogCheckResult(
     long deleted,

@@ -23,9 +23,10 @@ import java.util.function.LongConsumer;
  * Verifies the checksums and the order of all journal entries of one persistence ID, without
  * changing any file. It serves the command line tools and the background check for damage.
  *
- * <p>It applies the rules of {@link LogRecovery}, but reads every segment file instead of only the
- * end of the log. An unreadable entry that is known to have been flushed is reported as damage. Any
- * later one is reported as an unfinished write, which the node's next start will truncate.
+ * <p>It applies the same rules as the recovery at startup ({@link LogRecovery}), but reads every
+ * segment file instead of only the end of the log. An unreadable entry that is known to have been
+ * flushed is reported as damage. Any other unreadable entry is reported as an unfinished write,
+ * which the node's next start will truncate.
  */
 final class LogFileChecker {
 

@@ -54,8 +54,9 @@ public final class GroupCommit {
   static final int LARGE = 128 * 1024;
 
   /**
-   * After a group of several logs, so many groups of one log use the write-ahead file, too. Their
-   * own flush would also write the log's zeros, which later writes replace in the page cache.
+   * After a group has written to several logs, this many further groups use the write-ahead file
+   * even if they write to only one log. Flushing that log's own file would also write its
+   * preallocated zeros to disk, which later writes can otherwise replace in the page cache.
    */
   static final int AHEAD_GROUPS = 16;
 

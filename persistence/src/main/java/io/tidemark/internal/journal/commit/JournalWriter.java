@@ -26,9 +26,10 @@ import org.slf4j.Logger;
  * commit), and at most one large write. Bulk traffic, such as a replica catching up, therefore
  * delays the small writes of other persistence IDs by at most one large write.
  *
- * <p>The writes of a persistence ID keep their order, and other work, such as a recovery, runs
- * after all writes submitted before it. When the queue is full, a limited number of further tasks
- * wait in an overflow queue, and fail after {@code tidemark.storage.queue.max-wait}.
+ * <p>While the thread is idle, a write that needs no flush can bypass the queue ({@link
+ * #commitNow}). The writes of a persistence ID keep their order, and other work, such as a
+ * recovery, runs after all writes submitted before it. When the queue is full, a limited number of
+ * further tasks wait in an overflow queue, and fail after {@code tidemark.storage.queue.max-wait}.
  */
 public final class JournalWriter {
   private static final Logger LOG = EscapingLogger.of(JournalWriter.class);

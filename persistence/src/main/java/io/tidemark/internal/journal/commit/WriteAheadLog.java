@@ -332,7 +332,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
   }
 
   /**
-   * Closes the file; later writes are rejected.
+   * Closes the files. Call this after the last write.
    *
    * @param settled whether the segments have all data of the files, so that the files can be
    *     deleted

@@ -90,8 +90,8 @@ public final class WriteAheadReader {
   }
 
   /**
-   * Passes the file's valid records to the visitor in order. An invalid record was never
-   * acknowledged, unless a later record proves that it was flushed.
+   * Passes the file's valid records to the visitor in order. An invalid record counts as
+   * interrupted by a crash, unless a later record proves that it was flushed.
    */
   public static void read(Path file, Visitor visitor) throws IOException {
     try (FileHandlePool files = new FileHandlePool(1)) {

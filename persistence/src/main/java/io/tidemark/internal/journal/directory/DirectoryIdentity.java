@@ -28,8 +28,8 @@ import java.util.zip.CRC32C;
  * @param clusterId the data's cluster; empty until the broker joins one
  * @param generation increases when an operator forcibly recovers the controller quorum after the
  *     loss of its majority; initially 0
- * @param refusedGeneration a higher generation that this node must not join, because it was forced
- *     while the old quorum still worked; 0 for none
+ * @param refusedGeneration the generation of a forced recovery that this node refuses to join,
+ *     because the node's own quorum still had its majority; 0 for none
  * @param level the highest feature level (version of the data formats) that the node has seen in
  *     its cluster
  */

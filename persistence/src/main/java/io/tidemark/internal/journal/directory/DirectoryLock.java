@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 
 /**
  * Holds the file lock that keeps other processes and actor systems from using the same storage
- * directory, which would corrupt its logs. The lock file also stores the {@link LastRunState}, from
- * which the next process learns whether writes may have been lost.
+ * directory, which would corrupt its logs. The lock file also describes the current process's run
+ * ({@link LastRunState}), so that after a crash the next process can tell whether unflushed writes
+ * may have been lost.
  */
 public final class DirectoryLock implements AutoCloseable {
   public static final String FILE = "lock";

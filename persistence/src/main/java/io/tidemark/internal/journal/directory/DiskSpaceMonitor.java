@@ -14,11 +14,12 @@ import org.slf4j.Logger;
 
 /**
  * Watches the free space on the disk of a storage directory, and tells the node to reject
- * producers' records below {@code tidemark.storage.min-free-space}.
+ * producers' records while less than {@code tidemark.storage.min-free-space} is left. On a small
+ * disk, that limit is lowered to an eighth of the disk's size.
  *
  * <p>Deleting records and restarting both require small writes, so a completely full disk could
  * never be cleaned up. When space gets low, this class therefore creates a reserve file of up to 64
- * MiB, and deletes that file once the rest of the disk is full.
+ * MiB, and deletes that file once the rest of the disk is almost full.
  */
 public final class DiskSpaceMonitor {
   private static final Logger LOG = EscapingLogger.of(DiskSpaceMonitor.class);

@@ -13,8 +13,9 @@ import java.util.zip.CRC32C;
  * whether acknowledged writes may have been lost.
  *
  * <p>Unflushed writes survive a process crash in the kernel's page cache, but not a crash of the
- * host. If the shutdown was not clean and the boot ID has changed, the journal plugins that
- * acknowledged before flushing are therefore considered incomplete.
+ * host. If the shutdown was not clean and the kernel's boot ID has changed or is unknown, the
+ * journal plugins that acknowledged writes before flushing them are therefore assumed to have lost
+ * some.
  *
  * @param bootId the kernel's boot ID; {@code unknown} if there is none
  * @param unflushed journals that have acknowledged writes before a flush since the last clean

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 /**
  * Maintains a text file that lists the folders of all logs in the local journal, one per line.
  * Without this list, a log whose folder was removed by hand would look like a new log, and the loss
- * of its records would go unnoticed. If a flush fails, the folder is listed again as {@code !name},
- * which means that the log may lack acknowledged entries.
+ * of its records would go unnoticed. If the flush of already acknowledged entries fails, the folder
+ * is listed again as {@code !name}, which means that the log may lack those entries.
  *
  * <p>The file is not flushed when a new folder is added. If a power loss removes such lines, the
  * next start adds them again from the existing folders.

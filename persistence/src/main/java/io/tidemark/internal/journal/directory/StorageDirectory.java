@@ -186,7 +186,10 @@ public final class StorageDirectory implements AutoCloseable {
     return same && !bootId.isEmpty() ? StartCondition.SAME_BOOT : StartCondition.UNCLEAN;
   }
 
-  /** Reported losses must be accepted. Until then, each new use inherits them. */
+  /**
+   * Carries possible losses over from the last run, until {@link #acceptStart} confirms that they
+   * have been reported.
+   */
   private static LastRunState nextRunState(
       StartCondition lastShutdown, String bootId, String lockFile) {
     String boot = bootId.isEmpty() ? LastRunState.UNKNOWN : bootId;

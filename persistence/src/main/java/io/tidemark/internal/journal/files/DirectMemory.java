@@ -10,9 +10,9 @@ import java.util.List;
  * Keeps file and socket I/O within a small {@code -XX:MaxDirectMemorySize}, such as the 10 MB that
  * buildpacks set. Akka's transport needs most of that, and exits the JVM if it gets none.
  *
- * <p>Under such a limit, Tidemark's buffers are on the heap. That alone is not enough, because the
- * JDK copies a heap buffer through a direct buffer of the same size, which each thread then keeps.
- * So heap buffers are also read and written in small slices.
+ * <p>If the limit is below 256 MiB, Tidemark allocates its I/O buffers on the heap. That alone is
+ * not enough, because the JDK copies a heap buffer through a direct buffer of the same size, which
+ * each thread then keeps. So heap buffers are also read and written in small slices.
  */
 public final class DirectMemory {
   private static final String OPTION = "-XX:MaxDirectMemorySize=";

@@ -24,9 +24,9 @@ import java.util.Set;
 
 /**
  * File system helpers for changes that must survive a power loss, such as creating a directory or
- * replacing a file atomically. These operations flush the parent directory too, because flushing a
- * file does not make its name durable. New files and directories are accessible only to the user
- * who runs the process.
+ * replacing a file atomically. These two operations also flush the parent directory (except on
+ * Windows), because flushing a file does not make its name durable. On POSIX file systems, new
+ * files and directories are accessible only to the user who runs the process.
  */
 public final class DurableFiles {
   private DurableFiles() {}

@@ -8,7 +8,8 @@ import java.util.Set;
  * can skip them. Checking the suffix of a name is not enough, because macOS puts a file such as
  * {@code ._1.seg} beside {@code 1.seg}.
  *
- * <p>Invariant: Tidemark stores no data under such a name (see {@link LogFolderNames}).
+ * <p>Invariant: no log's folder has such a name, because {@link LogFolderNames} escapes persistence
+ * IDs that look like one.
  */
 public final class StrayFiles {
   private static final Set<String> NAMES = Set.of("thumbs.db", "desktop.ini", "icon\r");

@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 
 /**
  * Removes the files of deleted journal entries and logs in the background, one file after the
- * other, with pauses. Without pauses, a file system that removes many large files blocks all other
- * writes, even those of other nodes on the same host. After a failure it retries until the disk
- * accepts the deletion, because a full disk would otherwise stay full.
+ * other, with pauses. Without pauses, a file system that removes many large files can stall other
+ * writes, even those of other nodes on the same host. After an I/O error, this class retries until
+ * the disk accepts the deletion, because a full disk would otherwise stay full.
  */
 public final class BackgroundDeleter {
   /** Length of the pause after each removal, as a multiple of the time that the removal took. */

@@ -6,8 +6,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Entries that were on disk can no longer be read. This affects only one persistence ID. The log
- * does not serve entries at or after the damage, and never repairs damage silently.
+ * Thrown when events that the local journal had stored for a persistence ID are corrupt or missing.
+ * The recovery or read that meets the damage fails instead of skipping those events. Other
+ * persistence IDs are not affected.
  */
 public final class DamagedLogException extends IOException implements LogDamage {
   private static final long serialVersionUID = 1L;

@@ -9,8 +9,9 @@ import java.nio.file.Path;
 import java.util.function.Supplier;
 
 /**
- * Writes the {@link LogCheckpoint} of a {@link SegmentLog}, which records how far the log is
- * flushed and deleted, and removes the segment files that contain only deleted entries.
+ * Writes the {@link LogCheckpoint} of one persistence ID's log in the local journal ({@link
+ * SegmentLog}). The checkpoint records how far the log is flushed and deleted. This class also
+ * removes the segment files that contain only deleted entries.
  *
  * <p>Callers hold the log's flush lock. Appends use a different lock, so they can continue during
  * these slow file operations.

@@ -1,11 +1,11 @@
 package io.tidemark.internal.journal.log;
 
 /**
- * Tracks how far the entries of a {@link SegmentLog} have got on their way to the disk. An entry is
- * first appended in the page cache ({@code highest}), then flushed in either a write-ahead file or
- * its segment file ({@code durable}), and finally flushed in its segment file ({@code settled}).
- * Readers see it once it is {@code acknowledged}, which the flush policy may allow before any
- * flush.
+ * Tracks how far the journal entries of one persistence ID ({@link SegmentLog}) have got on their
+ * way to the disk. An entry is first appended in the page cache ({@code highest}), then flushed in
+ * either the write-ahead file that many logs share or its segment file ({@code durable}), and
+ * finally flushed in its segment file ({@code settled}). Readers see it once it is {@code
+ * acknowledged}, which the flush policy may allow before any flush.
  *
  * <p>Invariant: settled ≤ durable ≤ highest. Callers hold the log's lock, except to read {@link
  * #acknowledged}.

@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import org.slf4j.Logger;
 
 /**
- * Remembers that a write or flush of a {@link SegmentLog} has failed, and rejects further writes
- * until the log has been recovered. The content of the files is unknown after such a failure, so
- * appending could leave a gap before acknowledged entries.
+ * Remembers that a write or flush of one persistence ID's journal files ({@link SegmentLog}) has
+ * failed, and rejects further writes until the log has been recovered. The content of the files is
+ * unknown after such a failure, so appending could leave a gap before acknowledged entries.
  *
  * <p>Callers hold the log's lock, except for {@link #isPresent}.
  */

@@ -10,9 +10,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Manages the lifecycle of a {@link SegmentLog}'s segment files: it recovers them on first use and
- * after an I/O error, and releases them when the log's folder is moved away. Opening them on demand
- * spares a starting node from reading unused logs.
+ * Opens and closes the segment files that hold one persistence ID's events in the local journal
+ * ({@link SegmentLog}). It checks them and finds their valid end on first use and after an I/O
+ * error, and releases them when the log's folder is deleted or set aside as damaged. Opening them
+ * on demand spares a starting node from reading unused logs.
  *
  * <p>Changes require both the log's append lock and its flush lock. Any thread may call {@link
  * #segments}.

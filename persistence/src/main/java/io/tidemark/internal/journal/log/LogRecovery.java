@@ -22,11 +22,14 @@ import org.slf4j.Logger;
  * It has to distinguish an interrupted write, which is safe to discard, from damage to flushed
  * entries, which must be reported.
  *
- * <p>Every entry records how far the log was flushed when it was written. An unreadable entry at or
- * below the highest such number is damage. An unreadable entry above it was never safely on disk,
- * so recovery truncates it. An atomic write is kept completely or not at all. After recovery, the
- * remaining log is on disk and only zeros follow it. So no old write can reappear when the log
- * grows.
+ * <p>Every entry (stored event) records the sequence number up to which the log had been flushed
+ * when the entry was written, and so does the log's {@link LogCheckpoint}. An unreadable entry at
+ * or below the highest such number is damage. Above that number, nothing proves that the entry was
+ * flushed, so recovery treats it as interrupted and truncates the log there. An atomic write is
+ * kept completely or not at all.
+ *
+ * <p>After recovery, the remaining entries are flushed and only zeros follow them, so a discarded
+ * write cannot reappear when the log grows.
  */
 public final class LogRecovery {
   private static final Logger LOG = EscapingLogger.of(LogRecovery.class);

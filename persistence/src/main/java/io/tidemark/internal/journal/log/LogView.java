@@ -12,9 +12,10 @@ import java.util.Map;
 import java.util.NavigableMap;
 
 /**
- * Reads the entries of a {@link SegmentLog} without taking its locks, so that readers never delay
- * writes. The view ends at the last entry that was acknowledged when it was created. A wrong
- * checksum or a gap causes a {@link DamagedLogException}.
+ * Reads the stored events (entries) of one persistence ID without taking the locks of its {@link
+ * SegmentLog}, so that writes can continue during a slow read. The view ends at the last entry that
+ * was acknowledged when it was created. A wrong checksum or a gap causes a {@link
+ * DamagedLogException}.
  *
  * @param segments the segments by first sequence number; shared with the log, which may delete
  *     segments meanwhile

@@ -20,9 +20,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * Keeps the ordered segment files of an open {@link SegmentLog}. It starts a new segment when the
- * last one is full, tracks which files need a flush, and gives up the oldest segment once all its
- * entries are deleted.
+ * Keeps the ordered list of the segment files that hold one persistence ID's events in the local
+ * journal ({@link SegmentLog}). It starts a new segment when the last one is full, tracks which
+ * files need a flush, and hands the oldest segment over for removal once all its entries are
+ * deleted.
  *
  * <p>Callers hold the log's lock, except that any thread may read {@link #all}.
  */

@@ -23,9 +23,9 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 
 /**
- * Holds the single {@link SegmentLog} of each persistence ID in a storage directory, so that
- * writers, readers and background tasks share the same state and locks. It creates a log on first
- * use, and flushes all logs at shutdown.
+ * Holds exactly one {@link SegmentLog}, the object that reads and writes a persistence ID's journal
+ * files, for each ID in use, so that writers, readers and background tasks share the same state and
+ * locks. It creates a log on first use, and flushes all logs at shutdown.
  */
 public final class SegmentLogRegistry implements JournalEntrySource {
   private static final Logger LOG = EscapingLogger.of(SegmentLogRegistry.class);

@@ -17,8 +17,8 @@ import scala.collection.Iterator;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Wraps a persistent actor's write request to {@link SegmentJournal}, and sends the success,
- * rejection or failure replies that Akka Persistence expects for each event.
+ * Wraps a persistent actor's write request to the local journal ({@link SegmentJournal}), and sends
+ * the success, rejection or failure replies that Akka Persistence expects for each event.
  *
  * <p>Akka's {@code AsyncWriteJournal} sends each answer through two dispatcher tasks and an actor
  * that restores the order. That is not needed here. A persistent actor has only one request in

@@ -12,8 +12,9 @@ import java.util.Set;
 
 /**
  * Finds the persistent actors that Akka may start on another node: sharded entities, singletons,
- * their children, and sharding's own stores. The journal is local, so such an actor would recover
- * there without its events, and without an error.
+ * their children, and sharding's own stores. The local journal is not replicated, so such an actor
+ * would recover there without its events, and without an error. The journal therefore rejects these
+ * actors if the cluster has, or is configured to have, more than one node.
  */
 final class RelocatableActorDetector {
   /** By name, because an application may lack these modules. */

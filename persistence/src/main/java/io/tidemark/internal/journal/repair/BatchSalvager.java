@@ -37,12 +37,18 @@ final class BatchSalvager {
   /** Where the latest answers ended, because their receivers ask for the rest next. */
   private final Map<RangeRequest, FilePosition> resumePositions = new LinkedHashMap<>();
 
-  /** The cleaned event that was read last, for the same reason; null for none. */
+  /**
+   * The position of the compacted event that was read last, because the next request usually
+   * continues there; null for none.
+   */
   private FilePosition lastCleaned;
 
   private long lastCleanedNr;
 
-  /** The first batches of the range: at least one if it is here, and else at most these bytes. */
+  /**
+   * Returns the first batches of the range, up to {@code maxBytes}, which only the first batch may
+   * exceed. The result is empty if this node has no intact copy of that batch.
+   */
   synchronized byte[] read(Path folder, MissingRange range, int maxBytes) throws IOException {
     ByteArrayOutputStream found = new ByteArrayOutputStream();
     List<Path> segments = DamagedSegment.filesIn(folder);
@@ -62,8 +68,8 @@ final class BatchSalvager {
   }
 
   /**
-   * The same for a cleaned range, from one event. The log's {@link ReplacementBatches.Pass}
-   * precedes the batches.
+   * Like {@link #read}, for a range in the compacted part of the log. It reads only one event. The
+   * log's {@link ReplacementBatches.Pass} precedes the batches.
    */
   synchronized byte[] readCleaned(Path folder, LogState log, MissingRange range, int maxBytes)
       throws IOException {

@@ -25,9 +25,9 @@ import java.util.List;
 import org.slf4j.Logger;
 
 /**
- * Repairs the damaged segment files of one replica's log, which may stay in use meanwhile. It
- * checks the segments in order, copies the readable entries of a damaged one into a {@link
- * RepairedSegment}, and rebuilds the lost entries from other replicas' record batches.
+ * Repairs the damaged segment files of one replica's log, which can usually stay in use meanwhile.
+ * It checks the segments in order, copies the readable entries of a damaged one into a new file
+ * ({@link RepairedSegment}), and rebuilds the lost entries from other replicas' record batches.
  *
  * <p>The caller drives the repair in steps. Each step reads about one segment, and returns early if
  * the caller has to fetch batches. This class is not thread-safe.
@@ -104,7 +104,7 @@ final class LogRepairAttempt implements AutoCloseable {
   }
 
   /**
-   * @param supplied for the range that the last step lacked
+   * @param supplied another replica's batches for the range that the last step reported as missing
    * @param isStopped whether no actor uses the log until the attempt ends
    */
   RepairProgress step(ReplacementBatches supplied, boolean isStopped) throws IOException {

@@ -11,9 +11,9 @@ import java.util.List;
 
 /**
  * Moves a replica's damaged log to the folder {@code aside}, so that the replica can start empty
- * and fetch the partition again. The damaged log is kept until that is done, because it may become
- * the only copy of some records if the other replicas fail. For the same reason, an earlier damaged
- * log of the same replica is never overwritten.
+ * and fetch the partition again. The damaged log's records are kept until they have been fetched
+ * again, because they may become the only copy if the other replicas fail. For the same reason, an
+ * earlier damaged log of the same replica is never overwritten.
  *
  * <p>Snapshots are moved first. A log without snapshots can be recovered or is recognised as
  * damaged, but snapshots without their log could be mistaken for the new log's.

@@ -19,11 +19,13 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Provides the {@link LogState} that tells a {@link LogRepairAttempt} which offsets a damaged log
- * should contain. It takes the newer of the last state in memory and the newest readable snapshot.
+ * Provides the state ({@link LogState}) of a replica's damaged log, from which a repair learns
+ * which offsets the files should contain. It takes the newer of the last state in memory and the
+ * newest readable snapshot.
  *
- * <p>It also rewrites the log's {@link LogCheckpoint} file and replaces damaged snapshots, neither
- * of which needs data from another replica.
+ * <p>It also rewrites the file that records how far the log is flushed and deleted ({@link
+ * LogCheckpoint}), and replaces damaged snapshots, neither of which needs data from another
+ * replica.
  */
 final class RepairBaseState {
 
@@ -120,7 +122,10 @@ final class RepairBaseState {
     return deleted;
   }
 
-  /** A log that cannot be opened has had the events up to here. */
+  /**
+   * For a log that is too damaged to open, the highest sequence number that it is known to have
+   * had.
+   */
   long durable() {
     return durable;
   }

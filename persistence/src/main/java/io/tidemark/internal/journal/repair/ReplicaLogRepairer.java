@@ -70,7 +70,7 @@ public final class ReplicaLogRepairer {
   /**
    * Does the next step in repairing a log, or the first one of a new attempt.
    *
-   * @param batches for the range that the last step lacked
+   * @param batches another replica's batches for the range that the last step reported as missing
    * @param isStopped whether no actor uses the log until the attempt ends
    */
   public RepairProgress step(String persistenceId, ReplacementBatches batches, boolean isStopped) {

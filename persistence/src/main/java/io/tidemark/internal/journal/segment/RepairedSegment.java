@@ -14,9 +14,10 @@ import java.util.List;
  * may move within the file, so it gets a new name and a new checksum salt. That keeps indexes,
  * write-ahead files and readers from applying old positions to it.
  *
- * <p>The file is {@code .next} while it is written, and {@code .mended} when it is flushed. Only
- * then is the old segment deleted. A crash before that rename leaves the old segment, and recovery
- * finishes the replacement after it.
+ * <p>The new file has the suffix {@code .next} while it is written, and is renamed to {@code
+ * .mended} once it is flushed. Only then is the old segment deleted. If the node crashes before
+ * that rename, the old segment stays in place. If it crashes later, the next recovery finishes the
+ * replacement.
  */
 public final class RepairedSegment implements AutoCloseable {
   private static final String STAGED = ".mended";

@@ -5,7 +5,8 @@ package io.tidemark.internal.journal.segment;
  * zeros. Segments start small and grow, so that thousands of small logs take little space while a
  * large log needs few files.
  *
- * @param initial size of a log's first segment in bytes; each following segment is twice as large
+ * @param initial size of a log's first segment in bytes; a segment that fills up is followed by one
+ *     of twice its size
  * @param max size of the largest segment, unless a single write is larger
  */
 public record SegmentSizes(long initial, long max) {

@@ -35,9 +35,9 @@ import java.time.Duration;
  * sends, and reports the results. The owner makes all decisions and sends only one write at a time,
  * so this actor rarely stashes commands.
  *
- * <p>When retention or compaction has removed records, this actor deletes their events, but never
- * beyond its second newest snapshot. Recovery therefore never needs a deleted event, even if the
- * newest snapshot is damaged.
+ * <p>When retention or compaction has removed records, this actor deletes the events that contained
+ * them, but only events that its second newest snapshot covers. Recovery therefore never needs a
+ * deleted event, even if the newest snapshot is damaged.
  *
  * <p>If a write fails, its result is unknown and this actor stops. The owner watches it.
  */

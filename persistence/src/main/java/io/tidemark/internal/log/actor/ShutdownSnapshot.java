@@ -11,10 +11,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Takes a snapshot of the state of a replica's log when the node stops gracefully. Without it, the
- * next start would have to replay all events since each log's last periodic snapshot. The log's
- * actor cannot do this as it stops, because it is stopped together with its parent and gets no
- * message first.
+ * Takes a snapshot of the state of a replica's log when the node stops gracefully, so that the next
+ * start need not replay the events since the last periodic snapshot. It runs as a task of Akka's
+ * coordinated shutdown, and skips a log that has grown by less than 256 KiB. The log's actor cannot
+ * take the snapshot as it stops, because it is stopped together with its parent and gets no message
+ * first.
  */
 final class ShutdownSnapshot {
   /** Replaying less than this at the next start is cheaper than a snapshot. */

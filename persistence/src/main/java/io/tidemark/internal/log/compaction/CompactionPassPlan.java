@@ -27,10 +27,11 @@ public record CompactionPassPlan(
    * The committed records that a pass must keep even if they are replaced or deleted.
    *
    * @param fromOffset records from this offset on stay, and replace nothing
-   * @param afterTimestamp the same from the first new record with a later timestamp on, except for
-   *     {@link KeepFromHeader#NO_LAG}
+   * @param afterTimestamp enforces the minimum compaction lag. From the first uncompacted record
+   *     with a later timestamp on, only records with {@link KeepFromHeader#NO_LAG} replace others
    * @param tombstones whether all tombstones stay, because none has expired
-   * @param isInternal whether {@link KeepFromHeader#KEEP_ALL} counts
+   * @param isInternal whether this is one of Tidemark's own topics, in which the header {@link
+   *     KeepFromHeader#KEEP_ALL} has an effect
    */
   public record Retained(
       long fromOffset, long afterTimestamp, boolean tombstones, boolean isInternal) {}

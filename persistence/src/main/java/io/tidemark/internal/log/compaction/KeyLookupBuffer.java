@@ -6,9 +6,10 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Collects up to 32 record keys during log compaction, so that their lookups in the {@link
- * KeyOffsetMap} happen together. The map is larger than the CPU's caches, so most lookups miss
- * them. Prefetching the slots of several keys lets these memory accesses overlap.
+ * Collects up to 32 record keys during log compaction, so that they are looked up together in the
+ * hash table of each key's latest offset ({@link KeyOffsetMap}). That table can be much larger than
+ * the CPU's caches, so most lookups wait for main memory. Prefetching the slots of several keys
+ * lets these memory accesses overlap.
  */
 final class KeyLookupBuffer {
   private static final int CAPACITY = 32;

@@ -13,9 +13,10 @@ import java.util.function.LongPredicate;
  * The first, read-only phase of log compaction, which finds the records that a later record with
  * the same key supersedes, and measures how much space removing them would free.
  *
- * <p>It fills a {@link KeyOffsetMap} with the keys written since the last compaction, and then
- * scans the log from the start, noting superseded records in {@link ReplacedRecords}. If the keys
- * do not fit into the map, it repeats both steps for the remaining keys.
+ * <p>It fills a {@link KeyOffsetMap} with the latest offset of each key written since the last
+ * compaction, and then scans the log from the start, noting superseded records in a bit set ({@link
+ * ReplacedRecords}). If the keys do not fit into the map, it repeats both steps for the remaining
+ * keys.
  */
 final class MarkPhase {
   private final CompactionPassPlan plan;

@@ -12,10 +12,10 @@ import org.pcollections.TreePVector;
 /**
  * Lists the aborted transactions of a log, so that {@code read_committed} consumers and compaction
  * can skip their records (KIP-98). It is derived from the log's abort markers and sorted by their
- * offsets, so all replicas agree on it.
+ * offsets.
  *
- * <p>The index is immutable. An entry stays on the heap for as long as its marker is in the log, so
- * entries are delta-encoded, which takes about 5 bytes each.
+ * <p>The index is immutable. An entry stays on the heap until its part of the log is compacted or
+ * deleted from the local disk, so entries are delta-encoded, which takes about 5 bytes each.
  */
 public final class AbortedTransactionIndex {
 

@@ -16,8 +16,11 @@ import org.pcollections.PMap;
  * partition, so that the leader can detect duplicates and gaps (KIP-98). Every replica derives this
  * state from its log, so a retry is still recognized after a failover.
  *
- * <p>Immutable. Keeps all batches at or above the high watermark, because a truncation may remove
- * later ones. Below the high watermark, keeps the last {@link #REMEMBERED} batches per producer.
+ * <p>A truncation can remove a producer's newest batches, and the older ones must then still be
+ * known. This class therefore keeps all of a producer's batches at or above the high watermark, and
+ * at least the last {@link #REMEMBERED} below it. A producer can be forgotten entirely after a day
+ * without writes, or when the partition has more than about 10,000 producers. This class is
+ * immutable.
  */
 public final class ProducerStates {
   /**
@@ -109,7 +112,7 @@ public final class ProducerStates {
   }
 
   /**
-   * Counts an hour.
+   * Records that the replica has run for another hour, which is how idle producers expire.
    *
    * @param forgets whether to drop the producers without a batch or a marker for a day
    */
