@@ -30,9 +30,10 @@ import java.util.function.Consumer;
  * }</pre>
  *
  * <p>The nodes do the work, so only they need access to the backup store. An operation has no
- * timeout as long as the controller keeps answering. It continues if the client stops, and
- * repeating the call waits for it again. A {@code progress} callback is called about ten times a
- * second.
+ * timeout as long as the controller keeps answering. The operation continues if the client stops.
+ * Repeating {@code verify} or {@code restore} with the same arguments joins the running operation,
+ * whereas {@code take} requests a new backup. A {@code progress} callback is called about ten times
+ * a second.
  *
  * <p>Stages fail with {@link BackupException}. This class is thread-safe.
  */

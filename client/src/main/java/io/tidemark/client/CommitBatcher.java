@@ -11,9 +11,10 @@ import akka.stream.stage.TimerGraphStageLogic;
 import java.time.Duration;
 
 /**
- * The stream stage of a {@code Committer} that groups a consumer's processed offsets into batches,
- * because committing each one would be too expensive. Unless gaps are allowed, it fails the stream
- * if an offset is missing, since a commit would then skip that record.
+ * The stream stage that groups a consumer's processed offsets into batches for {@link Committer},
+ * because committing each offset would be too expensive. If the offset of a consumed record does
+ * not arrive in its turn, this stage fails the stream, since committing a later offset would skip
+ * that record. {@link CommitterSettings#withGapsAllowed} disables this check.
  *
  * <p>A batch is due after {@code max-batch} offsets or {@code max-interval}. It keeps growing while
  * it waits for the previous commit and for a short pause between commits.

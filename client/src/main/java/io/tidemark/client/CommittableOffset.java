@@ -61,7 +61,10 @@ public final class CommittableOffset implements Committable {
     return order.hasGapBefore(number);
   }
 
-  /** A failure here would cause the loss that it warns of, because the early commit stands. */
+  /**
+   * Warns if an earlier commit has already covered this offset. Failing the stream instead would
+   * lose the unfinished work, because the earlier commit stays in effect.
+   */
   void warnIfLate() {
     if (order.isFirstLate(number)) {
       LOG.warn(

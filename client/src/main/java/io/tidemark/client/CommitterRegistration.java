@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Registers a running stream stage that commits offsets with each consumer whose offsets it
- * receives, and deregisters the stage when it stops. A cancelled consumer uses this to tell whether
- * more commits can arrive (see {@code ActiveCommitterCount}). One stage sees several consumers if
- * its source is restarted or merged.
+ * receives, and deregisters the stage when it stops. When a consumer's stream is cancelled, the
+ * consumer can thus tell whether to wait for more commits before it leaves its group. One stage
+ * sees several consumers if its source is restarted or merged.
  */
 final class CommitterRegistration {
   private final List<ConsumerHandle> consumers = new ArrayList<>();

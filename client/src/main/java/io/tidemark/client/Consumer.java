@@ -150,7 +150,10 @@ public final class Consumer {
         .map(feed -> Pair.create(feed.partition(), partitionSource(settings, feed)));
   }
 
-  /** Its failure need not reach the consumer, which then keeps a partition that nobody reads. */
+  /**
+   * Returns the source of one partition, and logs its failure. The consumer may not notice that
+   * failure, and then keeps a partition that nobody reads.
+   */
   private static <K, V> Source<CommittableMessage<K, V>, NotUsed> partitionSource(
       ConsumerSettings<K, V> settings, PartitionFeed feed) {
     return feed.source()

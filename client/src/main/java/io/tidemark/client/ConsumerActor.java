@@ -53,9 +53,9 @@ import org.jspecify.annotations.Nullable;
  * The actor behind one consumer stream. It performs the messaging and timers for {@link
  * GroupMemberCore}, which decides on group membership and offset commits.
  *
- * <p>For each assigned partition, it hands a {@link PartitionFeed} to the stream, and stops that
- * feed when the partition is revoked. Records do not pass through this actor, so a slow stream does
- * not delay heartbeats.
+ * <p>For each assigned partition, it hands the stream a {@link PartitionFeed}, which fetches that
+ * partition's records, and stops the feed when the partition is revoked. Records do not pass
+ * through this actor, so a slow stream does not delay heartbeats.
  */
 final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
@@ -121,7 +121,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       FetchMemoryLimiter memory,
       CompletableFuture<Done> ended) {}
 
-  /** Turns the calls of offsets into commands. */
+  /** Turns the requests of committable offsets and transactions into messages to this actor. */
   record Mailbox(ActorRef<Command> actor, ActiveCommitterCount committers)
       implements ConsumerHandle.Receiver {
     @Override

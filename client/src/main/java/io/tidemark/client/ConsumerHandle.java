@@ -43,10 +43,10 @@ record ConsumerHandle(
   }
 
   /**
-   * The consumer's one membership in its group, for transactions.
+   * The group membership with which transactions commit this consumer's offsets.
    *
-   * @param abandoned whether a transaction with its offsets was not committed. Later offsets would
-   *     skip those records
+   * @param abandoned whether a transaction with offsets of this consumer was aborted or has an
+   *     unknown outcome. Committing later offsets could then skip that transaction's input records
    */
   record Membership(GroupRequest.CommitOffsets identity, AtomicBoolean abandoned) {}
 
@@ -57,7 +57,7 @@ record ConsumerHandle(
     return ask(result -> consumer.commit(offsets, result));
   }
 
-  /** Commits an offset before the group's, unless its feed has stopped. */
+  /** Moves the group's committed offset back, unless the partition is no longer being read. */
   CompletionStage<Done> rewind(BooleanSupplier isStopped, CommittedOffset offset) {
     return ask(result -> consumer.rewind(isStopped, offset, result));
   }

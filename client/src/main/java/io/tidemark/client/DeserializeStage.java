@@ -17,9 +17,10 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts fetched records to the application's type and emits them one by one. It runs after all
- * partitions are merged, so the earlier stages pass one element per fetch instead of one per
- * record.
+ * The last stage of a consumer's source, which deserializes the fetched records and emits them one
+ * by one. The earlier stages, such as the merge of the partitions, therefore handle only one
+ * element per fetch response. If a record cannot be deserialized, the {@code bad-records} setting
+ * decides whether this stage fails, skips the record or writes it to a dead-letter topic.
  *
  * @param <T> type of the emitted elements
  */

@@ -22,9 +22,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over the records of one fetch response, skipping transaction markers and aborted
- * transactions. Records are decoded on demand, so prefetched data stays in its compact batch
- * format. This class is not thread-safe.
+ * Iterates over the records of one fetch response, skipping transaction markers and the
+ * transactions that the response lists as aborted. Records are decoded on demand, so prefetched
+ * data stays in its compact batch format. This class is not thread-safe.
  */
 final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBuffer>> {
   private final String topic;

@@ -24,8 +24,8 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 
 /**
- * Determines where a new consumer group with {@code offset-reset = latest} starts in a topic. This
- * class is thread-safe.
+ * Determines where a new consumer group with {@code offset-reset = latest} starts in a topic, if
+ * its members commit offsets. This class is thread-safe.
  *
  * <p>Jumping to the end whenever a partition has no committed offset would lose records, for
  * example after a restart before the first commit, or in a newly added partition. The group
@@ -49,7 +49,9 @@ final class InitialGroupOffsets {
     this.client = settings.client();
   }
 
-  /** The group's offsets by partition. Like a feed, it outlasts an outage of the topic. */
+  /**
+   * Returns the group's offsets by partition, and keeps retrying while the topic is unavailable.
+   */
   CompletionStage<Map<Integer, Long>> of(String topic, UUID id, BooleanSupplier isStopped) {
     searches.values().removeIf(CompletableFuture::isDone);
     return searches

@@ -8,7 +8,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * transaction.
  */
 public final class PartitionOffset {
-  /** Counts the offsets of one feed. Those in the log cannot show a gap: they have their own. */
+  /**
+   * Numbers the emitted records of one partition, so that a transaction can detect a dropped
+   * record. Log offsets cannot show this, because compaction and markers leave gaps in them.
+   */
   static final class OffsetCounters {
     final OffsetGapDetector order = new OffsetGapDetector();
     private final AtomicLong emitted = new AtomicLong();

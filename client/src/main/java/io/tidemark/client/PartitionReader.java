@@ -38,9 +38,9 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>A reader is thread-safe, follows leader changes, and handles one request at a time. A request
- * that gets no answer within {@code tidemark.client.api-timeout} fails with {@link ReadException}.
- * Once the reader, its client or the actor system has stopped, requests fail with {@link
- * IllegalStateException}.
+ * that gets no answer within {@code tidemark.client.api-timeout} fails with {@link ReadException},
+ * but the streams from {@link #source(long)} wait without a time limit. Once the reader, its client
+ * or the actor system has stopped, requests fail with {@link IllegalStateException}.
  */
 public final class PartitionReader {
   private static final int FETCH_BYTES = 1 << 20;

@@ -6,11 +6,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The future that a producer returns for one record. The producer's actor stores the result in it,
- * and an application thread then runs it as a task, which frees the record's buffer memory and
- * completes the future. Being both future and task saves an allocation per record.
+ * and the thread pool for application callbacks then runs it as a task, which frees the record's
+ * buffer memory and completes the future. Being both future and task saves an allocation per
+ * record.
  */
 final class PendingSend extends CompletableFuture<RecordMetadata> implements Runnable {
-  /** The pool's task that has sent the record; or 0. */
+  /** The ID of the callback pool's task that sent the record, or 0 if the sender ran elsewhere. */
   final long caller;
 
   private final ProducerMemoryLimiter memory;
@@ -20,7 +21,8 @@ final class PendingSend extends CompletableFuture<RecordMetadata> implements Run
   private long bytes;
 
   /**
-   * @param counter of a transaction, which gets the result before the application
+   * @param counter tells the record's transaction the result before the application sees it; null
+   *     outside of transactions
    */
   PendingSend(long caller, ProducerMemoryLimiter memory, @Nullable SendCallback counter) {
     this.caller = caller;

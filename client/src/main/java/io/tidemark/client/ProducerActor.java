@@ -43,9 +43,10 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one producer's records to one topic. This actor takes records from the {@link SendQueue},
- * and performs the messaging and timers for {@link ProducerCore}, which decides on batching and
- * retries. Results go to the {@link SendResultDispatcher}.
+ * Sends one producer's records to one topic. This actor takes the records that application threads
+ * have added to its {@link SendQueue}, and performs the messaging and timers for {@link
+ * ProducerCore}, which decides on batching and retries. {@link SendResultDispatcher} then reports
+ * each record's result to the application.
  */
 final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 

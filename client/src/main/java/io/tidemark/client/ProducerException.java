@@ -4,7 +4,8 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
 /**
- * A record was not acknowledged, and the producer no longer tries.
+ * A record was not acknowledged, and the producer has given up on it. Check {@link #mayBeWritten}
+ * before you send the record again.
  *
  * <p>Expect these error codes:
  *

@@ -133,8 +133,9 @@ public final class ProducerSettings<K, V> {
   }
 
   /**
-   * Sets the maximum size of a batch, from 1 KiB to 1 MiB. A larger record is sent in a batch of
-   * its own.
+   * Sets the size at which a batch counts as full, from 1 KiB to 1 MiB. In a transaction, or while
+   * the maximum number of batches is in flight, a batch may grow to four times this size, but at
+   * most to 1 MiB. A larger record is sent in a batch of its own.
    */
   public ProducerSettings<K, V> withBatchSize(int bytes) {
     return with("batch-size", bytes);

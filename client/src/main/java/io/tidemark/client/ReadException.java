@@ -4,7 +4,8 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
 /**
- * A partition cannot be read, or a call did not finish within its time limit.
+ * A request to fetch records, look up offsets or delete records in a partition has failed or timed
+ * out.
  *
  * <p>Expect these error codes:
  *

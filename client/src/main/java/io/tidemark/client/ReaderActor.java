@@ -36,9 +36,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The actor behind a {@code PartitionReader}. It queues the reader's fetches and offset requests,
- * runs them one at a time, and enforces their timeouts. {@link ReaderCore} decides which replica to
- * ask and when to retry.
+ * The actor behind a {@code PartitionReader}, through which a client reads one partition. The actor
+ * queues the reader's fetches and offset requests, runs them one at a time, and enforces their
+ * timeouts. {@link ReaderCore} decides which replica to ask and when to retry.
  */
 final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Completes the futures and runs the callbacks of one topic's sent records on application threads,
- * so that application code cannot block the producer's actor. A record counts against the
- * producer's buffer memory until its result is delivered, so slow callbacks cause backpressure.
- * This class is thread-safe.
+ * Reports the results of the records that a producer has sent to one topic. It completes their
+ * futures and runs their callbacks in a separate thread pool, so that application code cannot block
+ * the producer's actor. A record counts against the producer's buffer memory until its result is
+ * delivered, so slow callbacks cause backpressure. This class is thread-safe.
  */
 final class SendResultDispatcher {
   private static final Logger LOG = EscapingLogger.of(LoggerNames.PRODUCER);

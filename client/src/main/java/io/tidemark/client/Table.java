@@ -16,7 +16,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Keeps the latest value of each key of a topic in memory. A record with a null value deletes its
- * key. Records without a key and uncommitted transactions are ignored. This class is thread-safe.
+ * key. Records without a key, and the records of open or aborted transactions, are ignored. This
+ * class is thread-safe.
  *
  * <pre>{@code
  * Table<String, String> prices = Table.of(settings, "prices");
@@ -30,11 +31,11 @@ import java.util.concurrent.CompletionStage;
  * stay visible during a reload.
  *
  * <p>The table fails if it is not authorized to read the topic, if the topic does not exist within
- * 30 seconds of the start, or if a record cannot be deserialized. With another {@link
- * ConsumerSettings#withBadRecords} policy, it logs such a record and continues: a record with an
- * unreadable key is ignored, while an unreadable value removes its key from the table. After a
- * failure or {@link #stop}, reads fail with an {@link IllegalStateException}, whose cause is the
- * failure, if any.
+ * 30 seconds of the start, or if a record cannot be deserialized. If {@link
+ * ConsumerSettings#withBadRecords} is {@code SKIP} or {@code DEAD_LETTER}, the table instead skips
+ * what it cannot deserialize, without writing a dead letter: a record with an unreadable key is
+ * ignored, while an unreadable value removes its key from the table. After a failure or {@link
+ * #stop}, reads fail with an {@link IllegalStateException}, whose cause is the failure, if any.
  *
  * @param <K> the type of the keys, which must implement {@code equals} and {@code hashCode} and
  *     therefore cannot be an array

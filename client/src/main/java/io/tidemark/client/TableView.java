@@ -20,9 +20,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the current key-value pairs of a {@code Table}, which the table's actor updates and
- * application threads read. It also serves the streams of changes, and the callers that wait for
- * the table to catch up with its topic.
+ * Holds the contents of a {@code Table}, the in-memory map of each key's latest value in a topic.
+ * The table's actor updates this object, and application threads read it without involving the
+ * actor. This class also serves the streams from {@code Table.changes()}, and the callers that wait
+ * for the table to catch up with its topic.
  *
  * <p>This class is thread-safe. It completes futures while holding its lock, so callers must move
  * to another thread before they run application code.

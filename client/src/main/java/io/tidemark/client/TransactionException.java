@@ -4,8 +4,8 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
 /**
- * A transaction was refused or got no answer. After {@code PRODUCER_FENCED} all further
- * transactions of the producer fail, too.
+ * A producer's request to begin, commit or abort a transaction was rejected or got no response.
+ * After {@code PRODUCER_FENCED} all further transactions of the producer fail, too.
  *
  * <p>Expect these error codes:
  *

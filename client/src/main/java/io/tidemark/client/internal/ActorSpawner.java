@@ -17,8 +17,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Lets code outside of an actor start a client's internal actors, such as those of producers and
- * consumers, as children of one parent actor. This class is thread-safe.
+ * Lets code outside of an actor start Tidemark's internal actors, such as those behind consumers,
+ * partition readers and locks, as children of one parent actor. This class is thread-safe.
  *
  * <p>The request to the parent has no timeout, because a long garbage collection pause would then
  * fail a healthy consumer. Spawning fails only when the actor system terminates, or after {@link

@@ -9,10 +9,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Closes a client's consumers and producers when the client stops or Akka's coordinated shutdown
- * runs. Consumers stop and leave their groups first, because the application may still need a
- * producer to process the last consumed records. The producers then flush their buffered records
- * and close. This class is thread-safe.
+ * Closes a client's producers, and its consumers that use a consumer group, when the client stops
+ * or Akka's coordinated shutdown runs. The consumers first get up to 2.5 seconds to commit and
+ * leave their groups, because the application may still need a producer to process the last
+ * consumed records. The producers then flush their buffered records and close. This class is
+ * thread-safe.
  */
 public final class ClientShutdown {
   /** How long consumers wait for their last commits. The whole phase has 5 s by default. */

@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serializes and deserializes a record's key or value. Null stays null, and any exception becomes a
- * {@link SerializationException} with the record's position.
+ * {@link SerializationException} with the record's position. An {@link Error} in a deserializer
+ * becomes an {@link IllegalStateException} instead, so that the consumer does not skip the record
+ * as malformed.
  */
 public final class KeyValueSerialization {
   private KeyValueSerialization() {}

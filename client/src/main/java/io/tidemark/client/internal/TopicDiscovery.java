@@ -11,7 +11,8 @@ import java.util.Optional;
  * Decides how long a client keeps looking for topics that the brokers do not know yet, since a
  * topic may be created shortly after the client starts. Each missing topic causes one warning after
  * five seconds. Once brokers have denied its existence for 30 seconds, {@link #timeoutError}
- * reports it, because the name is probably wrong.
+ * reports the topic, because the name is probably wrong, and a consumer then fails. A producer uses
+ * only the warning, since its records have their own delivery timeout.
  */
 public final class TopicDiscovery {
   private static final long ASK_NANOS = 1_000_000_000L;
@@ -69,7 +70,7 @@ public final class TopicDiscovery {
     return topic;
   }
 
-  /** Returns the complaints to report now, one per topic. */
+  /** Returns the warnings to log now. Each missing topic is reported only once. */
   public List<String> errorsToReport(long now) {
     List<String> errorsToReport = new ArrayList<>();
     if (now >= WARN_AFTER_NANOS) {

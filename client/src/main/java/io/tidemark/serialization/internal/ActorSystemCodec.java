@@ -9,9 +9,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Encodes objects with the actor system's serialization. The format is: the serializer's ID and the
- * length of the manifest (32 bits each, big-endian), the manifest in UTF-8, then the serializer's
- * bytes.
+ * Encodes and decodes record keys and values with Akka serialization, so that an application can
+ * reuse its existing serializers for topics. The format is: the serializer's ID and the length of
+ * the manifest (32 bits each, big-endian), the manifest in UTF-8, then the serializer's bytes.
  */
 public final class ActorSystemCodec {
   private final Serialization serialization;

@@ -17,9 +17,10 @@ import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import com.fasterxml.jackson.module.paramnames.ParameterNamesModule;
 
 /**
- * Creates the Jackson mappers for the JSON keys and values of producers and consumers. The mappers
- * include private fields, write times as text, and ignore unknown properties, so that a consumer
- * can read records from a newer producer.
+ * Creates the Jackson mappers for the JSON keys and values of producers and consumers, and for
+ * state machine classes with Jackson annotations. The mappers include private fields, write times
+ * as text, and ignore unknown properties, so that a consumer can read records from a newer
+ * producer.
  */
 public final class JsonMappers {
   private JsonMappers() {}

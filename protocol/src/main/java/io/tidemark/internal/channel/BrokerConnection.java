@@ -25,7 +25,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A client's TCP connection to the client port of one broker. This class is thread-safe.
+ * A client's TCP connection to one broker's client port, which serves Tidemark's clients outside of
+ * the Akka cluster. This class is thread-safe.
  *
  * <p>Requests are queued in order until the handshake has finished. Each carries a correlation ID,
  * so that the broker may respond in any order. When the connection closes, all pending requests

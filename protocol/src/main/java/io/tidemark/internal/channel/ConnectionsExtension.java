@@ -38,7 +38,8 @@ import java.util.function.Function;
 
 /**
  * The Akka extension that opens Tidemark's own TCP ports and outgoing connections, and closes them
- * when the actor system terminates.
+ * when the actor system terminates. These connections exist beside Akka's remoting: they carry
+ * records between nodes, detect crashed processes, and serve clients outside of the cluster.
  *
  * <p>It owns the credentials and the selector threads. Handshakes run on a separate thread, so that
  * TLS negotiation and unauthenticated peers cannot delay replication.

@@ -14,11 +14,12 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 
 /**
- * Starts TCP proxies in front of Akka's remoting port (Artery) and HTTP server, so that
+ * Starts TCP proxies in front of Akka's remoting port (Artery) and the node's HTTP server, so that
  * unauthenticated peers cannot exhaust the node's memory by opening connections.
  *
  * <p>A proxy limits the number of connections and the duration of the handshake. The server behind
- * it listens only on the loopback address, so the proxy cannot be bypassed.
+ * the proxy listens only on the loopback address, so other hosts cannot bypass the proxy. The proxy
+ * for Artery requires TLS, and runs only if {@code tidemark.ports.artery} enables it.
  */
 public final class LimitingProxies {
   /** Larger than the limit for Tidemark's handshake, because browsers send cookies. */

@@ -16,8 +16,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * An established TCP connection that carries replica requests and their replies between two nodes.
- * It encodes outgoing messages as frames, and decodes incoming frames for {@link DataChannels}.
+ * An established TCP connection that carries requests to replicas, such as produce and fetch, and
+ * their replies between two nodes. It encodes outgoing messages as frames, and decodes incoming
+ * frames for {@link DataChannels}, which delivers them to the local replica or to the actor that is
+ * waiting for the reply.
  */
 final class NodeConnection implements FramedConnection.Handler {
   private final FramedConnection connection;

@@ -13,8 +13,9 @@ import java.util.function.Predicate;
  * Chooses how requests reach the replicas on one other node. This class is thread-safe.
  *
  * <p>Requests use the dedicated TCP connection to that node if it is open. Otherwise they go
- * through Akka's remoting to the node's {@link ReplicaRequestReceiver}, whose actor ref and data
- * port must be looked up first. Until either path is available, requests wait in a bounded queue.
+ * through Akka's remoting to an actor on that node ({@link ReplicaRequestReceiver}). Both paths
+ * begin with a lookup, which returns that actor's ref and the port for the TCP connection. Until
+ * either path is available, requests wait in a bounded queue.
  *
  * <p>Invariant: lookups and connection attempts happen at a limited rate that does not depend on
  * the number of requests. A node that restarts is therefore not flooded with them, however many

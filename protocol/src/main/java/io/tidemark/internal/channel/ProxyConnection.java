@@ -12,8 +12,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Forwards bytes between a remote peer and a server in this process, for one connection of {@link
- * LimitingProxies}. The server is contacted only after the peer has completed its TLS handshake or
+ * Forwards the bytes of one connection between a remote peer and this node's Akka remoting or HTTP
+ * server. It is part of the proxies that protect those servers from floods of connections ({@link
+ * LimitingProxies}). The server is contacted only after the peer has completed its TLS handshake or
  * sent its HTTP headers.
  *
  * <p>Invariant: one side is read only when the other side has accepted all earlier bytes. This

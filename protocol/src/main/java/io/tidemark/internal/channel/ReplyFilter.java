@@ -8,9 +8,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Remembers which local actors have recently sent a request to which node. {@link DataChannels}
- * drops replies to all other actors, so that a peer cannot use a data connection to send messages
- * to arbitrary actors. This class is thread-safe.
+ * Remembers which local actors have recently sent a request to which node. {@link DataChannels},
+ * which runs Tidemark's own TCP connections between nodes, drops replies to all other actors, so
+ * that a peer cannot use such a connection to send messages to arbitrary actors. This class is
+ * thread-safe.
  */
 final class ReplyFilter {
 

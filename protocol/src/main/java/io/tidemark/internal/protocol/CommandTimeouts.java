@@ -5,9 +5,9 @@ import java.util.function.IntToLongFunction;
 
 /**
  * The remaining timeout of each command in a request to state machines or the replicated journal.
- * The leader does not start a command whose timeout has expired, because its caller has already
- * given up (M22). Timeouts are sent as durations, so the clocks of client and leader need not
- * agree.
+ * The leader does not start a command whose timeout has expired, because the reply would come too
+ * late for the caller (M22). Timeouts are sent as durations, so the clocks of client and leader
+ * need not agree.
  *
  * @param ageMs the time since the request was created, which is subtracted from each timeout
  * @param codes one byte per command, which encodes its timeout in milliseconds with 4 bits of

@@ -24,9 +24,9 @@ public enum MachineOperation {
   LIST,
   OUTBOX,
   INSPECT,
-  /** Its key is the receiving type. */
+  /** Discards the waiting messages to the state machine type that the argument names. */
   DISCARD_MESSAGES,
-  /** Reads a page of the parked work that has a given cause or sender. */
+  /** Reads a page of the work that was suspended (parked) after failures, by cause or sender. */
   FIND_PARKED,
   /** Reads the names of the type's lists and operator commands. */
   DESCRIBE,

@@ -44,11 +44,11 @@ public record NodeIdentity(
     Registered registered) {
 
   /**
-   * A node's last registration in its own committed metadata. A copy that has run apart has one
-   * that the original cluster never had.
+   * A node's last registration in its own committed metadata. A clone that has run separately from
+   * the original cluster has a registration that the original never saw.
    *
-   * @param epoch the offset of its record
-   * @param process the lower half of its incarnation
+   * @param epoch the offset of the registration in the metadata log
+   * @param process the lower 64 bits of the random ID that the node's process chose at startup
    * @param address the hash code of its address
    * @param until no other registration of the node follows below this offset
    */

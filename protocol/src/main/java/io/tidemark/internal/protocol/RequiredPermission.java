@@ -5,10 +5,11 @@ import io.tidemark.common.Acl.Resource;
 import io.tidemark.common.ErrorCode;
 
 /**
- * The operation and resource of a request, in the terms of Kafka's ACLs (KIP-11).
+ * The permission that a caller needs for a request: an operation on a resource, as in Kafka's ACLs
+ * (KIP-11).
  *
- * @param name name of the topic or group; empty for the cluster, and for a topic that does not
- *     exist
+ * @param name the topic's name, the group ID or the transactional ID; empty for the cluster, and
+ *     for a topic ID that the broker does not know
  */
 public record RequiredPermission(Operation operation, Resource resource, String name) {
 

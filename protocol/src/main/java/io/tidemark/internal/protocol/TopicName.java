@@ -3,7 +3,10 @@ package io.tidemark.internal.protocol;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** The rules for topic names, which are the same as Kafka's. */
+/**
+ * Validates topic names by the same rules as Kafka, and defines the names of the internal topics
+ * for consumer groups, transactions, state machines and the replicated journal.
+ */
 public final class TopicName {
   private static final Pattern ALLOWED = Pattern.compile("[a-zA-Z0-9._-]{1,249}");
 
@@ -41,7 +44,7 @@ public final class TopicName {
     return name != null && (name.equals(JOURNAL) || name.startsWith(JOURNAL + "."));
   }
 
-  /** Returns whether only coordinators write to the topic. */
+  /** Returns whether only Tidemark itself writes to the topic, so that producers must not. */
   public static boolean isInternal(String name) {
     return name != null && INTERNAL.contains(name) || hasStandbys(name);
   }

@@ -1,6 +1,8 @@
 package io.tidemark.internal.protocol;
 
-/** The state of a transactional id at its coordinator. */
+/**
+ * The state of a transactional ID's latest transaction at the transaction coordinator, as in Kafka.
+ */
 public enum TransactionState {
   EMPTY,
   ONGOING,

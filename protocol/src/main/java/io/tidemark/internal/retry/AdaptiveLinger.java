@@ -7,7 +7,8 @@ package io.tidemark.internal.retry;
  * <p>Callers that have just received replies often send again at once. If the next round started
  * with the first of them, it would be nearly empty and the rest would have to wait for it. This
  * class therefore waits up to 5 ms for as many requests as were just answered. If they repeatedly
- * fail to arrive, it backs off exponentially, and starts more and more rounds without waiting.
+ * fail to arrive, it backs off exponentially, and starts more and more rounds without waiting. It
+ * also does not wait if only a few requests are expected.
  */
 final class AdaptiveLinger {
   /** This many requests fill a round well. Waiting for more would only leave the CPUs idle. */

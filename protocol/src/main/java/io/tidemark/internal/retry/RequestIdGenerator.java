@@ -1,9 +1,10 @@
 package io.tidemark.internal.retry;
 
 /**
- * Generates the request IDs of one actor. All parts of the actor share one instance, so that a late
- * response never matches a newer request, even after a replica has changed between follower and
- * leader.
+ * Generates increasing request IDs, with which a sender matches responses to its requests.
+ * Components that receive their responses in the same way must share one instance, so that a late
+ * response cannot match a newer request. For example, a replica keeps its instance when it changes
+ * between follower and leader.
  */
 public final class RequestIdGenerator {
   private long next;

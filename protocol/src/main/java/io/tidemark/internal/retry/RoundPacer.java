@@ -6,14 +6,16 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Decides when to start the next round, that is, one network request, log append or leadership
- * check that serves all waiting commands or queries together. Times are in nanoseconds.
+ * Batches the commands and queries of state machines and the replicated journal, by deciding when
+ * the next round starts. A round serves many waiting requests at once. It is one network request,
+ * one log append, or one check that the leader has not been replaced, which linearizable reads
+ * need. Times are in nanoseconds.
  *
  * <p>A round costs about the same however much it carries. When CPU time is the bottleneck, few and
  * full rounds give the best throughput. When network latency is, rounds should overlap. This class
  * tells the two cases apart by measuring round trips (M25).
  *
- * <p>It affects only timing, so no correctness guarantee depends on it.
+ * <p>This class affects only timing, so no correctness guarantee depends on it.
  */
 public final class RoundPacer {
   private static final long MIN_GAP_NANOS = 500_000;

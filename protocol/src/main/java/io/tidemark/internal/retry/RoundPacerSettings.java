@@ -2,15 +2,16 @@ package io.tidemark.internal.retry;
 
 /**
  * The limits with which a {@link RoundPacer} batches waiting commands or queries into rounds. A
- * round is one network request, log append or leadership check that serves the whole batch. Users
- * cannot configure these limits, but simulations vary them.
+ * round is one network request, one log append, or one check that the leader has not been replaced,
+ * and serves the whole batch. Users cannot configure these limits, but simulations vary them.
  *
  * @param maxRounds the maximum number of rounds in flight at once
  * @param fullCalls the number of waiting commands or queries at which a batch counts as full
  * @param fewestGathered the minimum number of expected commands or queries for which it is worth
  *     delaying a round; at least 2
- * @param farNanos the round-trip time from which a new round may start before the previous one has
- *     finished
+ * @param farNanos the minimum round-trip time at which the network counts as slow, so that even a
+ *     batch that is not full may start before the previous round has finished; 0 to always allow
+ *     that
  */
 public record RoundPacerSettings(int maxRounds, int fullCalls, int fewestGathered, long farNanos) {
   public static final RoundPacerSettings DEFAULT = new RoundPacerSettings(32, 1_000, 8, 1_000_000);

@@ -20,7 +20,11 @@ import java.util.Map;
 import java.util.Set;
 import org.slf4j.Logger;
 
-/** Logs who has created, changed or deleted something, to the logger {@code io.tidemark.audit}. */
+/**
+ * Logs who has made administrative changes, such as creating a topic, changing ACLs or resetting a
+ * group's offsets, to the logger {@code io.tidemark.audit}. Ordinary reads and writes of records
+ * are not logged. Requests that were denied are logged at most once a minute.
+ */
 final class AuditLog {
   private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.AUDIT);
   private static final Set<Operation> CHANGES =

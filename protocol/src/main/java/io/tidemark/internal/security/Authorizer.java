@@ -3,8 +3,8 @@ package io.tidemark.internal.security;
 import io.tidemark.internal.protocol.RequiredPermission;
 
 /**
- * Decides whether a caller is authorized for a request. Any thread calls it for every request, so
- * it must be fast and must not block.
+ * Decides whether a caller is authorized for a request. A broker calls it on many threads while
+ * handling requests, so an implementation must be thread-safe and fast, and must not block.
  */
 @FunctionalInterface
 public interface Authorizer {

@@ -33,8 +33,8 @@ public record Caller(Kind kind, String principal, String host) {
   }
 
   /**
-   * The principal's number in its producer IDs and in the limits of coordinators. It is stored, so
-   * this function must never change.
+   * Returns the hash that represents the principal in its producer IDs and in the coordinators'
+   * limits per principal. The hash is stored, so this function must never change.
    */
   public int number() {
     if (kind != Kind.CLIENT || principal.equals("ANONYMOUS")) {

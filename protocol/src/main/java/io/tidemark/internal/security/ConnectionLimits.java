@@ -18,7 +18,9 @@ import java.util.Set;
  *
  * <p>If new connections were simply refused at the limit, an attacker could lock everybody out with
  * idle sockets. Instead, a new connection replaces the oldest unauthenticated connection of the
- * address that has the most of them. Authenticated connections are never replaced.
+ * address that has the most of them. An address that exceeds its own limit loses its own oldest
+ * unauthenticated connection, which may be the new one. Authenticated connections are never
+ * replaced.
  *
  * @param <C> a connection
  */

@@ -15,7 +15,8 @@ import io.tidemark.internal.record.RecordBatch;
  * sequence number, so that the real producer's next batch would be dropped as a duplicate.
  *
  * <p>Each producer ID therefore contains a hash of the principal to which it was issued, and the
- * broker compares that hash on every write.
+ * broker compares that hash on every write from an external client. Nodes and the application in
+ * the broker's own process are trusted.
  */
 public final class ProducerIdOwnership {
   private ProducerIdOwnership() {}

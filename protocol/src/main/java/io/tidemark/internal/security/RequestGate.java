@@ -34,7 +34,8 @@ import java.util.stream.Stream;
  * access rules and metrics apply to both.
  *
  * <p>Some traffic between nodes bypasses the gate, such as the controller quorum's messages and the
- * range fetches that repair a damaged log. This class is thread-safe.
+ * requests with which a replica copies records from another replica to repair its damaged log. This
+ * class is thread-safe.
  */
 public final class RequestGate {
   private static final class Count {

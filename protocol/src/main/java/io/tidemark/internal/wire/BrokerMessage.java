@@ -13,7 +13,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 
-/** Messages to a node's broker from clients and other nodes. */
+/**
+ * The protocol of a node's broker actor. Clients and other nodes use it mainly to look up topics,
+ * and to reach the controller and the group coordinators. Produce and fetch requests are {@link
+ * ReplicaMessage}s instead.
+ */
 public sealed interface BrokerMessage {
 
   /** Messages that are only sent within a node. */

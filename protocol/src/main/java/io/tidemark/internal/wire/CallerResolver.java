@@ -5,8 +5,9 @@ import akka.actor.typed.ActorRef;
 import io.tidemark.internal.security.Caller;
 
 /**
- * Derives the {@link Caller} of a request, for authorization and the audit log, from its reply
- * address. A local actor counts as the application, and a remote actor as another node.
+ * Identifies the sender ({@link Caller}) of a request that arrived as an actor message, for
+ * authorization and the audit log. The request's {@code replyTo} decides. A local actor counts as
+ * the application, and a remote actor as another node.
  */
 public final class CallerResolver {
   private CallerResolver() {}

@@ -11,7 +11,8 @@ import java.util.function.BooleanSupplier;
  * cannot send its requests to a different cluster.
  *
  * <p>The client switches only to a successor, that is, a cluster that was created from the known
- * one by a restore or by a forced recovery of the controller quorum.
+ * one by restoring a backup, or by an operator's forced recovery after most of the controller
+ * quorum's voters were lost.
  */
 public final class ClientClusterCheck {
   private NodeIdentity known = NodeIdentity.UNKNOWN;

@@ -11,8 +11,10 @@ import io.tidemark.internal.protocol.replica.ReplicaResponse;
 
 /**
  * The actor protocol of a partition replica: the messages that it exchanges with clients, other
- * replicas and its own node. The sender of a request chooses a {@code requestId}, which the
- * response repeats. A response that matches no outstanding request is dropped.
+ * replicas and its own node. The members of the controller quorum, which are the replicas of the
+ * metadata log, also use it for elections. The sender of an {@link Ask}, such as a produce or fetch
+ * request, chooses a {@code requestId}, which the response repeats. A response that matches no
+ * outstanding request is dropped.
  */
 public sealed interface ReplicaMessage {
 

@@ -3,8 +3,9 @@ package io.tidemark.internal.wire;
 import java.util.List;
 
 /**
- * The details of a replica that the dashboard needs to draw its partition. They are sent only on
- * request, because they would multiply the size of the nodes' regular status reports.
+ * The leader epochs, follower progress and truncations of a replica, from which the dashboard draws
+ * the replica's partition. They are sent only on request, because they would multiply the size of
+ * the nodes' regular status reports.
  *
  * @param epochs the most recent leader epochs in the replica's log, oldest first
  * @param followers the progress of the followers; empty unless the replica is the leader

@@ -38,8 +38,10 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Writes and reads the fields of each replica request and response, in a fixed order and
- * big-endian. Record batches are not fields; {@link DataMessageCodec} appends them unchanged.
+ * Writes and reads the fields of requests to replicas and their responses, such as produce and
+ * fetch, in a fixed order and big-endian. The rarer messages about transactions are encoded as CBOR
+ * instead (see {@link WireCodec}). Record batches are not fields; {@link DataMessageCodec} appends
+ * them unchanged.
  *
  * <p>Add new fields only at the end of a message, where older releases skip them (see {@link
  * io.tidemark.internal.record.encoding.ExtensibleFields}).

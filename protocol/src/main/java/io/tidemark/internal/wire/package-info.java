@@ -3,7 +3,7 @@
  * ReplicaMessage} and {@code BrokerMessage}, which wrap the requests of {@code internal.protocol}.
  *
  * <p>Requests to replicas and their responses form the data path. They are frequent and carry
- * records, so they have a hand-written binary format ({@code DataMessageCodec}, {@code WireCodec}
+ * records, so most have a hand-written binary format ({@code DataMessageCodec}, {@code WireCodec}
  * and {@code WireFormat}). All others are control messages, which {@code ControlSerializer} encodes
  * as CBOR together with the sender's identity, so that messages from another cluster can be
  * dropped.

@@ -9,9 +9,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the memory for records that a consumer has fetched but not yet emitted to its stream. Each
- * partition fetches ahead independently, so the limit is divided among them: the more partitions
- * the consumer reads, the fewer bytes each fetch requests, down to 64 KiB.
+ * Limits the memory ({@code tidemark.consumer.buffer-memory}) for records that a consumer has
+ * fetched but not yet emitted to its stream. Each partition fetches ahead independently, so the
+ * limit is divided among them: the more partitions the consumer reads, the fewer bytes each fetch
+ * requests, down to 64 KiB.
  *
  * <p>Once the limit is reached, a partition must emit all its buffered records before it fetches
  * again. A partition with an empty buffer may always fetch, so that one blocked partition cannot

@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 
 /**
  * Passes records and flush requests from application threads to the producer's actor for one topic.
- * The actor is woken by a single message and then takes all queued items, because an actor message
- * per record would be too expensive. If the actor stops, each remaining item is handed to a
- * rejection callback, so that no sender waits forever.
+ * The actor is woken by a single message and then takes up to 1,000 items at a time, because an
+ * actor message per record would be too expensive. If the actor stops, each remaining item is
+ * handed to a rejection callback, so that no sender waits forever.
  */
 public final class SendQueue {
   /** Number of items that the actor processes before other actors may use its thread. */

@@ -10,8 +10,10 @@ import java.util.List;
  * replicated journal. It hands them to the application's thread pool in batches, which saves a
  * thread switch per reply. This class is thread-safe.
  *
- * <p>If the pool task that sent a request is still running, that task may be blocked waiting for
- * the reply. Such a reply gets priority, unless its callback requires ordered delivery.
+ * <p>A callback in that pool may send another request and block until the reply arrives. So if the
+ * task that sent a request is still running, the reply is delivered with priority instead of
+ * queueing behind blocked callbacks. This does not apply to replies that must be delivered in
+ * order.
  */
 final class CallbackBatcher {
   private final ElasticThreadPool pool;

@@ -11,14 +11,15 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * of a state machine type or of the replicated journal), from their submission until their
  * callbacks start. This class is thread-safe.
  *
- * <p>Usage is counted separately for each partition's commands and queries. When memory runs short,
- * new requests for the largest of these queues are rejected first. An unavailable partition, or a
- * flood of queries, therefore leaves room for the others.
+ * <p>The commands and the queries of each partition count as separate queues, although partitions
+ * share these counters if there are more than 64. When memory runs short, new requests for the
+ * largest queue are rejected first. An unavailable partition, or a flood of queries, therefore
+ * leaves room for the others.
  */
 final class OperationMemoryLimiter {
   private static final long MAX_BYTES = 144 << 20;
 
-  /** It takes this much in any case, so that one type cannot stop the calls of the others. */
+  /** A client may always use this much, so that one state machine type cannot starve the others. */
   private static final long MIN_BYTES = 1 << 20;
 
   /** What a call counts besides its body. */
@@ -38,7 +39,8 @@ final class OperationMemoryLimiter {
   private final boolean isJournal;
 
   /**
-   * @param isJournal lets it exceed its pool, because a refusal would end an entity
+   * @param isJournal whether the client may exceed its share of the node's memory budget, because a
+   *     rejected journal write would stop an entity
    */
   OperationMemoryLimiter(MemoryAccount memory, boolean isJournal) {
     this.memory = memory;

@@ -1,6 +1,6 @@
 /**
- * Sends commands and reads to the replicated state of a topic, such as state machines. It runs
- * {@code SessionCore} in an actor, and limits the memory of waiting requests and replies. Start
- * with {@code SessionClient}.
+ * Sends commands and queries to state machines and the replicated journal. It runs {@code
+ * SessionCore}, which batches and retries them, in an actor, and limits the memory of waiting
+ * requests and replies. Start with {@code SessionClient}.
  */
 package io.tidemark.client.internal.session;

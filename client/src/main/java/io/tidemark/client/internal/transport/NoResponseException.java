@@ -4,8 +4,8 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
 /**
- * A broker did not respond to a client's request in time, so the request may or may not have taken
- * effect.
+ * A client's request got no usable response: it timed out, the broker was unreachable or not ready,
+ * or the client's actor system has terminated. The request may or may not have taken effect.
  */
 public final class NoResponseException extends TidemarkException {
   /**

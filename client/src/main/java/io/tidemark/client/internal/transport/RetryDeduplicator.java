@@ -15,8 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Avoids resending a produce or fetch request that is still pending on the same connection, and
- * gives the retry the original's response instead. This class is thread-safe.
+ * Keeps a client from resending a fetch request, or a produce request with {@code acks = all},
+ * while the original is still pending on the same connection. The retry gets the original's
+ * response, and is sent only if that response is an error. This class is thread-safe.
  *
  * <p>A broker delays a client that exceeds its quota, which can trigger the client's retries.
  * Sending them would use even more of the quota and make the next delay longer.

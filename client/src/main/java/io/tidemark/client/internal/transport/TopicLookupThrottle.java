@@ -13,8 +13,9 @@ import java.util.function.LongFunction;
  * Limits the rate of a client's topic metadata requests, weighted by each topic's number of
  * partitions. This class is thread-safe.
  *
- * <p>Every waiting producer and reader looks up its topic five times a second. With thousands of
- * partitions, that load could keep a slow cluster from recovering.
+ * <p>While a producer or a partition reader waits for a response, it requests its topic's metadata
+ * up to five times a second, in case the leader has changed. With thousands of partitions, that
+ * load could keep a slow cluster from recovering.
  *
  * <p>Invariant: a caller gets the result of a lookup that started after its request, never a cached
  * one.

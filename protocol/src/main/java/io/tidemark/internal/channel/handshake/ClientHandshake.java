@@ -12,7 +12,8 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * Performs the handshake for the side that opens a connection, which may be a client or a node.
+ * Performs the handshake for the side that opens one of Tidemark's own TCP connections. That side
+ * may be a client or a node.
  *
  * <p>It agrees on a protocol version, authenticates with TLS or a shared secret if either is
  * configured, and checks that the peer belongs to the expected cluster. The connection is handed

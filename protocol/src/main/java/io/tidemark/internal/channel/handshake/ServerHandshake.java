@@ -12,9 +12,10 @@ import java.util.function.Consumer;
 import javax.net.ssl.SSLSession;
 
 /**
- * Performs the handshake for the side that accepts a connection. It agrees on a protocol version
- * and authenticates the peer by its TLS certificate or by a shared secret, if either is configured.
- * Nodes of other clusters are rejected. The result is a client's principal or a node's address.
+ * Performs the handshake for the side that accepts one of Tidemark's own TCP connections. It agrees
+ * on a protocol version and authenticates the peer by its TLS certificate or by a shared secret, if
+ * either is configured. Nodes of other clusters are rejected. The result is a client's principal or
+ * a node's address.
  */
 public final class ServerHandshake implements FramedConnection.Handler {
   /** The principal of a client when the node does not authenticate, as in Kafka. */

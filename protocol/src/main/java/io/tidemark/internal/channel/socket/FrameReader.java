@@ -11,8 +11,9 @@ import java.util.function.IntFunction;
  * Splits the bytes from one socket into length-prefixed frames.
  *
  * <p>Each frame gets its own buffer, so that decoded messages can refer to it without copying. The
- * buffer's size is limited by the bytes that have actually arrived, so a peer cannot exhaust the
- * heap just by declaring large frames. An idle connection holds no buffer.
+ * buffer is at most about twice as large as all the data that this connection has received so far,
+ * so a peer cannot exhaust the heap just by declaring large frames. An idle connection holds no
+ * buffer.
  */
 final class FrameReader {
   static final int BUFFER_BYTES = 256 << 10;

@@ -21,11 +21,13 @@ import javax.net.ssl.SSLException;
 
 /**
  * A non-blocking TCP connection that carries length-prefixed frames in both directions, optionally
- * over TLS. It sends pings, and closes if the peer falls silent.
+ * over TLS. It sends pings, and closes if the peer is silent for ten seconds. A proxy can also use
+ * it for the raw bytes of another protocol, without frames or pings.
  *
  * <p>A connection starts with a handshake, during which the frame size and the time are tightly
  * limited because the peer is not yet authenticated. {@link #open} then installs the handler for
- * normal traffic. Any thread may send or close, while reading happens on a {@link SelectorLoop}.
+ * normal traffic. Any thread may send or close, while reading happens on a selector thread ({@link
+ * SelectorLoop}).
  */
 public final class FramedConnection implements SelectorLoop.Selectable {
   /** A connection is closed when the other side has sent nothing for this long, not even a ping. */

@@ -15,8 +15,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Accepts TCP connections on one port, enforces the {@link ConnectionLimits}, and starts each
- * connection's handshake. The port's owner receives only connections that have completed it.
+ * Accepts TCP connections on one port, limits their number ({@link ConnectionLimits}), and starts
+ * each connection's handshake. The port's owner receives only connections that have completed the
+ * handshake.
  */
 public final class PortListener implements SelectorLoop.Selectable {
   private static final int BACKLOG = 1_024;

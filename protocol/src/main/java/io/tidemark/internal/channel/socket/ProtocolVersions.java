@@ -4,8 +4,9 @@ import io.tidemark.internal.version.BuildVersion;
 
 /**
  * The range of protocol versions that one side of a connection supports. The handshake picks the
- * highest common one, so that different releases can communicate during a rolling upgrade. The
- * numbers are those of the cluster's feature levels, which enable new message and storage formats.
+ * highest common one, so that different releases can communicate during a rolling upgrade. Protocol
+ * versions are numbered like feature levels. The feature level is the cluster-wide number that
+ * determines which message and storage formats nodes may use.
  */
 public record ProtocolVersions(int lowest, int highest) {
   public static final ProtocolVersions CURRENT =

@@ -16,7 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * Queues the outgoing frames of one non-blocking socket, up to a memory limit.
  *
  * <p>To avoid waking another thread, the sending thread writes to the socket itself if no other
- * thread is writing. When the socket is full, the selector thread takes over and writes the rest.
+ * thread is writing. When the socket is full, or the sending thread has written 1 MiB, the selector
+ * thread takes over and writes the rest.
  *
  * <p>Invariant: only one thread writes at a time, namely the one that holds the {@code turn} flag.
  */

@@ -9,8 +9,9 @@ import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
 import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 
 /**
- * Configures Jackson to create records with their canonical constructors, and to allow only {@link
- * OptionalField}s to be missing. Jackson's own support for records has no default values.
+ * Configures Jackson to deserialize Java records with their canonical constructors, and to require
+ * every field that is not marked as {@link OptionalField}. A later release can thus add a field and
+ * still read older data, while any other missing field is an error.
  */
 final class StoredRecordIntrospector extends JacksonAnnotationIntrospector {
   private static final long serialVersionUID = 1L;

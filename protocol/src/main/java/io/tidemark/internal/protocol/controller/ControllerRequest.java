@@ -26,7 +26,10 @@ import java.util.Objects;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** Requests from brokers and clients to the active controller. */
+/**
+ * The requests that brokers and clients send to the active controller, for example to register a
+ * broker, change an ISR or create a topic. Each request names the permission that its sender needs.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
   @JsonSubTypes.Type(value = ControllerRequest.RegisterBroker.class, name = "register-broker"),
@@ -110,8 +113,9 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param withoutStorage whether its directory ends with its process
    * @param metadataOffset how much of the metadata log the broker has applied. It replaces only a
    *     registration that it has read, so a late request of a dead process replaces no live one
-   * @param version with the two levels, its {@link BuildVersion}
-   * @param restore counts only in a new cluster
+   * @param version the broker's release, which forms its {@link BuildVersion} together with {@code
+   *     minLevel} and {@code maxLevel}
+   * @param restore the node's {@code tidemark.restore} settings, which only a new cluster uses
    */
   record RegisterBroker(
       int brokerId,
@@ -210,9 +214,9 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /**
-   * Asks for proof that the quorum considers this incarnation alive. It is needed for work that
-   * only one node may do. A heartbeat is not a proof, because a replaced controller may still
-   * answer it.
+   * Asks for proof that the quorum considers this process of the broker (its incarnation) alive. It
+   * is needed for work that only one node may do. A heartbeat is not a proof, because a replaced
+   * controller may still answer it.
    */
   record ConfirmSession(int brokerId, UUID incarnation) implements ControllerRequest {
     @Override
@@ -675,7 +679,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     }
   }
 
-  /** Lets retention, compaction and the expiry of groups run again after a restore. */
+  /** Resumes the work that a restore has paused, such as retention, compaction and timers. */
   record FinishRestore() implements ControllerRequest {
     @Override
     public RequiredPermission access() {
@@ -687,7 +691,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * Declares that a node runs a type of machine, or the journal. It creates the topic, unless it
    * exists.
    *
-   * @param topic counts only for a new topic, which gets the settings as its defaults
+   * @param topic the topic to create if it does not exist. The given settings become its defaults
    */
   record HostState(CreateTopic topic, StateMachineHosts.Host host) implements ControllerRequest {
     @Override

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The active controller's responses to a {@link ControllerRequest}. A response is sent only after
- * the metadata that it reflects is committed, so a controller failover cannot undo a reported
+ * The active controller's responses to a {@link ControllerRequest}. A change of the metadata is
+ * reported as successful only after it is committed, so a controller failover cannot undo the
  * change.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)

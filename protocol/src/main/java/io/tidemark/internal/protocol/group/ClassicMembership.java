@@ -11,8 +11,8 @@ import java.util.stream.Stream;
  * What a member of Kafka's classic group protocol declared about itself in its JoinGroup request.
  *
  * @param id the member ID that the coordinator has assigned (see {@link ClassicMemberIds})
- * @param rebalanceTimeoutMs how long the others wait for it in a rebalance
- * @param protocols the assignors that it supports, with its favourite first
+ * @param rebalanceTimeoutMs how long the coordinator waits for this member to rejoin in a rebalance
+ * @param protocols the assignors that the member supports, in order of preference
  */
 public record ClassicMembership(
     String id,

@@ -4,16 +4,17 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.codec.OptionalField;
 
 /**
- * The committed position of a group in a partition.
+ * The committed position of a consumer group in a partition.
  *
  * @param offset offset of the first record that is not processed yet
  * @param leaderEpoch leader epoch of the last processed record; −1 when unknown (KIP-320)
- * @param metadata what the consumer has noted beside the offset; empty for nothing
+ * @param metadata a text that the consumer stores with the offset, as in Kafka; empty if there is
+ *     none
  */
 public record CommittedOffset(
     PartitionId partition, long offset, int leaderEpoch, @OptionalField String metadata) {
 
-  /** One with nothing noted beside it. */
+  /** Creates an offset without metadata. */
   public CommittedOffset(PartitionId partition, long offset, int leaderEpoch) {
     this(partition, offset, leaderEpoch, "");
   }

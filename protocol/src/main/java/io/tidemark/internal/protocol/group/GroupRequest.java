@@ -19,7 +19,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Requests from the members of a consumer group to its coordinator. */
+/**
+ * The requests to a consumer group's coordinator. They come from Tidemark's own consumers, from
+ * Kafka's consumers with either the classic protocol or that of KIP-848, from admin clients, and
+ * from transactions that commit offsets.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
   @JsonSubTypes.Type(value = GroupRequest.Heartbeat.class, name = "heartbeat"),
@@ -207,10 +211,10 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   }
 
   /**
-   * A client's request on its way from the broker's entrance to the coordinator. It never leaves
-   * its process, so it has no name on the wire.
+   * A client's request on its way from the broker's access check to the coordinator. It never
+   * leaves its process, so it has no name on the wire.
    *
-   * @param principal the number of the client's principal
+   * @param principal a hash of the client's principal (see {@code Caller.number})
    */
   record WithPrincipal(int principal, GroupRequest request) implements GroupRequest {
     @Override

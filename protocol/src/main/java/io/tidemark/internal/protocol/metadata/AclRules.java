@@ -3,7 +3,10 @@ package io.tidemark.internal.protocol.metadata;
 import io.tidemark.common.Acl;
 import java.util.regex.Pattern;
 
-/** Validates access rules, so that the controller and the Kafka port reject the same rules. */
+/**
+ * Validates ACL entries. The controller and the handler of Kafka's admin requests share this class,
+ * so that both reject the same entries.
+ */
 public final class AclRules {
   private static final int MAX_NAME_LENGTH = 255;
   private static final Pattern HOST = Pattern.compile("\\*|[0-9a-f.:]{3,39}");

@@ -5,7 +5,7 @@ package io.tidemark.internal.protocol.metadata;
  * state machine type to be kept. Nodes may declare different times during a rolling deployment, so
  * the controller applies the longest ones (see {@link StateMachineHosts}).
  *
- * @param version the version of the state machine type in the code that declares these times
+ * @param version the version number that the application's code gives the state machine type
  * @param eventsMs how long events are kept
  * @param idempotencyMs how long the keys that callers attach to commands are remembered in order to
  *     detect duplicates

@@ -8,8 +8,8 @@ package io.tidemark.internal.protocol.metadata;
  * @param lost whether the node has been down for so long that its replicas and its place as a voter
  *     are given to other nodes
  * @param takesVoteOf the ID of the voter that this node is to replace in the quorum. It is the
- *     node's own ID if the node was a voter and has lost its storage directory, and {@link #NOBODY}
- *     if there is no voter to replace
+ *     node's own ID if the node is to become a voter without replacing another node, for example
+ *     after it has lost its storage directory. It is {@link #NOBODY} if no such change is planned
  */
 public record NodeState(Mode mode, boolean lost, Disk disk, int takesVoteOf, Vote vote) {
   public static final int NOBODY = -1;

@@ -4,13 +4,14 @@ import io.tidemark.common.PartitionDescription;
 import java.util.List;
 
 /**
- * The state of a partition, as decided by the controller.
+ * A partition's replicas, leader and ISR, as the controller has recorded them in the metadata.
  *
  * @param replicas the assigned replicas with the preferred leader first; during a reassignment the
  *     target replicas, then those to remove
  * @param isr in-sync replicas
- * @param elr eligible leader replicas (KIP-966): they left the ISR while its size was at or below
- *     min ISR, so they have all committed records
+ * @param elr eligible leader replicas (KIP-966): when they left the ISR, fewer than {@code
+ *     min-insync-replicas} members remained. Nothing is committed in that state, so these replicas
+ *     still have all committed records
  * @param leader the leader's broker ID, or −1 if there is no leader
  * @param leaderEpoch increases when a leader is elected or confirmed
  * @param partitionEpoch increases with every change
@@ -18,7 +19,7 @@ import java.util.List;
  *     operator has forcibly recovered the controller quorum from a surviving node, and until the
  *     next election, it instead says whether that node may never have had the partition's records
  * @param adding replicas that the current reassignment adds (KIP-455)
- * @param removing replicas that it removes
+ * @param removing replicas that the current reassignment removes
  * @param offline replicas whose logs failed while their brokers run (KIP-112). They are in no ISR
  *     and lead nothing until their brokers report them online again
  * @param uncleanEpoch the leader epoch of the last unclean election; 0 for none. Records that were
@@ -42,7 +43,10 @@ public record PartitionState(
     boolean pinned)
     implements PartitionDescription {
 
-  /** Epochs leap by at least this over the elections that a recovery or a restore has lost. */
+  /**
+   * The minimum increase of epochs after a forced quorum recovery or a restore. Both can lose
+   * recent elections, whose epochs must not be used again.
+   */
   public static final int EPOCH_LEAP = 1 << 16;
 
   public PartitionState {

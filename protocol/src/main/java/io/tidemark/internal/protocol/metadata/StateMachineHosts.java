@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The controller's record of which nodes run a state machine type or a replicated journal, and
- * which retention times their code declares. The longest declared times apply, so that no release
- * deletes data that another release still needs.
+ * The controller's record of which nodes run a state machine type or a replicated journal, and how
+ * long their code wants events and idempotency keys to be retained. The longest declared times
+ * apply, so that no release deletes data that another release still needs.
  *
  * <p>The record outlives the type's topic. If the type is removed and created again, its revisions
  * (the numbers that order the changes of its state machines) can therefore start above all earlier
@@ -27,7 +27,7 @@ public record StateMachineHosts(int removals, DeclaredRetention newest, List<Hos
 
   private static final int OFFSET_BITS = 48;
 
-  /** A process that has started the state. */
+  /** A node's process that has started the state machine type or the journal. */
   public record Host(int brokerId, UUID incarnation, DeclaredRetention retention) {}
 
   public StateMachineHosts {

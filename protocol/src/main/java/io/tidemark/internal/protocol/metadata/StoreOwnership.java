@@ -78,9 +78,10 @@ public record StoreOwnership(
   }
 
   /**
-   * Begins a term, in which no process may write yet.
+   * Records the first token of a controller's new claim to the folder. No process may write yet.
    *
-   * @param stored the store's mark, which stays known; null for none
+   * @param stored the token that is currently in the store, which must not be forgotten; null for
+   *     none
    */
   public StoreOwnership beginning(FencingToken first, FencingToken stored) {
     List<FencingToken> all = new ArrayList<>(marks);

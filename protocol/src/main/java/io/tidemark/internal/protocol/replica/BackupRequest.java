@@ -7,9 +7,9 @@ import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 
 /**
- * A step that the controller asks a replica to perform during a backup or a restore. For example,
- * the controller briefly pauses the leaders' high watermarks to get offsets that are consistent
- * across partitions, and then has the leaders upload their records up to those offsets.
+ * An action that the controller asks a replica to perform during a backup or a restore. For
+ * example, the controller briefly pauses the leaders' high watermarks to get offsets that are
+ * consistent across partitions, and then has the leaders upload their records up to those offsets.
  *
  * @param value the maximum duration in ms if the request pauses the high watermark ({@code HOLD}),
  *     or the offset up to which to upload ({@code UPLOAD})

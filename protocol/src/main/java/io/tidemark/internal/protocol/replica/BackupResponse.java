@@ -5,10 +5,11 @@ import java.nio.ByteBuffer;
 
 /**
  * A replica's response to a {@link BackupRequest}, with which the controller coordinates a backup
- * or a restore. It contains the current offsets of the replica's log.
+ * or a restore. A leader's response contains the current offsets of its log.
  *
  * @param message the reason for an error, or for a failed upload; otherwise empty
- * @param startOffset for an upload, the first offset on the leader's disk
+ * @param startOffset the log start offset or, in response to an upload request, the first offset on
+ *     the leader's disk
  * @param endOffset the log end offset, including records that are still being written to disk. In
  *     response to an upload request, it is the end of the uploaded records
  * @param sealed whether the leader rejects writes because of a restore

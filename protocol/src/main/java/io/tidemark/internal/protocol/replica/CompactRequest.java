@@ -7,8 +7,9 @@ import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 
 /**
- * Asks one replica, leader or follower, to compact its log now. The response is sent when a
- * compaction pass that began after the log's last record has finished, which can take minutes.
+ * Asks one replica, leader or follower, to compact its log now. The replica responds when the
+ * compaction pass has finished, which can take minutes. A pass that is already running does not
+ * count if records have been appended since it began.
  *
  * @param leaderEpoch ignored, because each replica compacts its log independently of the leader
  */

@@ -8,13 +8,14 @@ import io.tidemark.internal.protocol.RequiredPermission;
 import java.util.UUID;
 
 /**
- * A request for the records from an offset onwards (KIP-74, KIP-101, KIP-320, KIP-903). A
- * follower's fetch is also its acknowledgement and its heartbeat.
+ * A follower's or consumer's request for one partition's records from an offset onwards (KIP-74,
+ * KIP-101, KIP-320, KIP-903). A follower's fetch is also its acknowledgement and its heartbeat.
  *
  * @param replicaId the follower's broker ID; {@link #CONSUMER} for a consumer
- * @param brokerEpoch the follower's incarnation, assigned by the controller; −1 for a consumer or a
- *     quorum member
- * @param directoryId the directory of a quorum member (KIP-853); null otherwise
+ * @param brokerEpoch the number that the controller assigned to the follower's broker when it last
+ *     registered; −1 for a consumer or a quorum member
+ * @param directoryId the ID of the sender's storage directory if it fetches the metadata log
+ *     (KIP-853); null otherwise
  * @param maxWaitMs how long to wait for minBytes; 0 for an immediate answer
  * @param minBytes minimum number of bytes for an answer before maxWaitMs. 0 means that a newer high
  *     watermark alone is enough, which a follower uses while clients are waiting to read from that

@@ -6,10 +6,10 @@ import io.tidemark.internal.protocol.RequiredPermission;
 import java.util.UUID;
 
 /**
- * Requests a part of the metadata log's snapshot from the leader (KIP-630). A member sends it when
- * it lacks records that the leader has already deleted.
+ * Requests a part of the metadata log's snapshot from the leader of the controller quorum
+ * (KIP-630). A node sends this request when it lacks records that the leader has already deleted.
  *
- * @param directoryId the sender's directory
+ * @param directoryId the ID of the sender's storage directory
  * @param leaderEpoch the leader epoch that the sender knows
  * @param snapshotEnd end offset of the requested snapshot; −1 for the latest
  * @param snapshotEpoch epoch of that snapshot; −1 for the latest

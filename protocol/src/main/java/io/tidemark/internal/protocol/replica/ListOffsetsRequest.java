@@ -7,7 +7,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
 
 /**
- * Requests the offset at a position in the log (KIP-79).
+ * Requests a partition's earliest or latest offset, or the offset for a timestamp (KIP-79).
  *
  * @param leaderEpoch the leader epoch that the client knows; −1 for none
  * @param timestamp only for {@link Position#AT_TIME}, in ms since the epoch

@@ -6,8 +6,9 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
 
 /**
- * Requests the end offset of {@code epoch} in the leader's log: OffsetsForLeaderEpoch (KIP-101,
- * KIP-279).
+ * Asks where {@code epoch} ends in the leader's log, so that a follower or consumer can find the
+ * offset at which its own history diverges (KIP-101, KIP-279). Two negative values of {@code epoch}
+ * have other meanings: see {@link #PRODUCERS} and {@link #wakeUp}.
  *
  * @param leaderEpoch the leader epoch that the sender knows
  */
@@ -16,7 +17,10 @@ public record OffsetsForLeaderEpochRequest(PartitionId partition, int leaderEpoc
   /** In place of an epoch: a follower asks for the producers of batches that it never had. */
   public static final int PRODUCERS = -2;
 
-  /** From a leader to its follower. It asks about no epoch, and ends the wait of a parked fetch. */
+  /**
+   * Creates a leader's request that tells an idle follower to fetch again, instead of waiting
+   * minutes for the response to its last fetch.
+   */
   public static OffsetsForLeaderEpochRequest wakeUp(PartitionId partition, int leaderEpoch) {
     return new OffsetsForLeaderEpochRequest(partition, leaderEpoch, -1);
   }

@@ -8,8 +8,9 @@ import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 
 /**
  * Requests to one replica, from clients, from other replicas of the partition and from its own
- * broker. To add one, define the request and its response, add a line to {@code wire.WireCodec},
- * and handle it in the cores.
+ * broker. To add a type of request, define it and its response, register both in {@code
+ * wire.WireCodec}, and handle the request in {@code ReplicaCore} or in the leader or follower logic
+ * that it calls.
  *
  * @param <A> type of the response
  */

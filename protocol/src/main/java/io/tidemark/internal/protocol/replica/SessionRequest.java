@@ -56,7 +56,7 @@ public record SessionRequest(
       "its partition already has %s watches on one node. Share watches, or use more partitions"
           .formatted(MAX_WATCHES);
 
-  /** What the calls are. */
+  /** The purpose of a request, which determines what its {@code calls} contain. */
   public enum Kind {
     /** Opens a session, without calls. */
     OPEN('o'),
@@ -72,9 +72,11 @@ public record SessionRequest(
     WATCH('w'),
     /** A replica reports the version of its code to the leader (M17). */
     VERSION('v'),
-    /** One question of another replica's state, which waits for the position (M15). */
+    /** A query from another replica's standby, answered once {@code position} is applied (M15). */
     PEER('p'),
-    /** Messages of another partition's state for the leader, as one call (E2). */
+    /**
+     * Delivers messages from another partition's state machines to this partition's leader (E2).
+     */
     DELIVER('d');
 
     private final byte code;

@@ -49,7 +49,7 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
    *     next epoch
    * @param instance identifies repetitions of the request
    * @param owner describes the instance in the errors of those that it fences
-   * @param principal the number of the client's principal; the broker sets it
+   * @param principal a hash of the client's principal, which the broker sets
    */
   record InitProducer(
       TransactionalProducer producer,

@@ -33,9 +33,11 @@ import java.util.Set;
  * leaving. It performs no I/O, and returns {@link GroupMemberEffect}s for the consumer's actor to
  * carry out.
  *
- * <p>To avoid duplicates in a rebalance, it gives up a revoked partition only when the emitted
- * records are committed or the drain timeout has passed. If the coordinator no longer knows the
- * member, it stops reading and, unless it is transactional, joins again.
+ * <p>To avoid duplicates in a rebalance, the member gives up a revoked partition only when the
+ * application has committed the offsets of the records that it received, or {@code
+ * tidemark.consumer.drain-timeout} has passed. If the coordinator no longer knows the member, the
+ * member stops reading and joins again. A member whose offsets are committed by transactions fails
+ * instead, because it could otherwise process a record twice.
  *
  * <p>Invariants: at most one heartbeat and one commit are outstanding. The member neither reads nor
  * commits a partition that it has reported as given up.

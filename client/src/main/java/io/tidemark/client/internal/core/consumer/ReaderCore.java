@@ -28,12 +28,14 @@ import java.util.UUID;
  *
  * <p>Requests normally go to the leader, which may redirect the reader to an in-sync replica in its
  * rack (KIP-392). If that replica fails, the reader returns to the leader, which alone can decide
- * that an offset is out of range. If the leader's disk fails, the reader tries the other replicas.
+ * that an offset is out of range. If the leader's disk fails, the reader tries the other in-sync
+ * replicas. A reader that was created for one specific broker fetches only from that broker.
  *
- * <p>Invariant: the reader never fetches from a leader with an older epoch than it has read, or
- * than its group has committed (KIP-320). A deposed leader may still respond, but its log may end
- * too early. If no newer leader appears, the reader gives up its position only when the controller
- * quorum confirms that the partition has never reached the position's epoch.
+ * <p>Invariant: the reader never fetches from a leader whose epoch is older than that of the record
+ * before the read position (KIP-320), because a deposed leader's log may end too early. The reader
+ * waits for a newer leader instead. It reports the position as invalid if the controller confirms
+ * that the partition has never reached that epoch, as can happen with an offset from another
+ * cluster.
  */
 public class ReaderCore {
   private static final long LOOKUP_NANOS = 200_000_000;

@@ -15,8 +15,8 @@ import java.util.UUID;
  * contents may be wrong, for example because the topic was recreated or compaction removed a
  * tombstone before it was read.
  *
- * <p>Invariant: the application sees the result of a load only when that has reached the topic's
- * end, so a reload never exposes a key's older values.
+ * <p>Invariant: the loaded values become visible to the application only when the load has reached
+ * the topic's end, so a reload does not replay a key's older values.
  */
 public final class TableCore<K, V> {
   /** A topic may be created after its table starts. */

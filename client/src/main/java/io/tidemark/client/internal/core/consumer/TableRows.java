@@ -9,12 +9,12 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * Keeps the latest record of each key for a {@code Table}, together with the read position in each
- * partition.
+ * Keeps the latest record of each key for a {@code Table}, the in-memory map of a topic's latest
+ * values, together with the read position in each partition.
  *
- * <p>Invariant: it holds nothing that the topic has dropped. A record is removed when the log start
- * offset passes it, and a tombstone when compaction has removed it. A long-running table therefore
- * has the same contents as a newly loaded one.
+ * <p>A long-running table should have the same contents as a newly loaded one. This class therefore
+ * removes a record when a fetch response shows that the log start offset has passed the record, and
+ * a tombstone when compaction has removed it.
  */
 public final class TableRows<K, V> {
   /**

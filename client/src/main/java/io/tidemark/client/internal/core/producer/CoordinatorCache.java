@@ -13,10 +13,10 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Tells a transactional producer which broker is its transaction coordinator or a group's
- * coordinator. As in Kafka, a coordinator is the leader of a partition of the internal topic for
- * transactions or for consumer groups. This class caches those leaders, and ignores metadata with
- * an older leader epoch.
+ * Tells a transactional producer which broker is its transaction coordinator, and which broker
+ * coordinates a consumer group whose offsets the producer commits. As in Kafka, a coordinator is
+ * the leader of a partition of the internal topic for transactions or for consumer groups. This
+ * class caches those leaders, and ignores metadata with an older leader epoch.
  */
 final class CoordinatorCache {
   record Leader(PartitionId partition, int broker, int epoch) {}

@@ -27,10 +27,11 @@ import java.util.stream.Stream;
  * leader remembers only that many. A retry resends the unacknowledged batches in order, and
  * successes are reported in order.
  *
- * <p>Outside of transactions, the first batch of a producer ID is sent alone, because the leader
- * would accept any sequence number as the first. A permanent failure leaves a gap in the sequence
+ * <p>The leader accepts any sequence number as a producer ID's first, so the first batch is sent
+ * alone to keep later batches from overtaking it. A permanent failure leaves a gap in the sequence
  * numbers, so the queue waits for the outstanding batches and then continues with a new producer ID
- * (KIP-360).
+ * (KIP-360). Neither applies in a transaction, whose sequence numbers must start at 0, and where a
+ * permanent failure also fails the remaining batches.
  */
 final class PartitionBatchQueue {
   static final int MAX_IN_FLIGHT = 5;

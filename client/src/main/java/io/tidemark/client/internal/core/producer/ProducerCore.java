@@ -24,8 +24,9 @@ import java.util.function.IntPredicate;
 
 /**
  * Implements a producer's logic for one topic. It assigns records to partitions, requests metadata
- * and producer IDs, and keeps a {@link PartitionBatchQueue} for each partition. It performs no I/O,
- * and returns {@link ProducerEffect}s for its actor to carry out.
+ * and producer IDs, and keeps a {@link PartitionBatchQueue} for each partition, which batches and
+ * retries the records. This class performs no I/O, and returns {@link ProducerEffect}s for its
+ * actor to carry out.
  *
  * <p>Invariant: with {@code acks = all}, a partition's records are acknowledged in order, and no
  * retry writes a record twice, even after a change of leader.

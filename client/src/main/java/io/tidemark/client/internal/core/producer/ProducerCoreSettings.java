@@ -11,8 +11,9 @@ import java.util.Map;
 /**
  * The settings that control how a producer batches records and retries produce requests.
  *
- * @param batchBytes the size at which a batch is ready to be sent. A batch that has to wait may
- *     grow to four times this size, but at most to 1 MiB. A larger record is sent alone
+ * @param batchBytes the size at which a batch is ready to be sent. In a transaction, or while the
+ *     maximum number of batches is in flight, a batch may grow to four times this size, but at most
+ *     to 1 MiB. A larger record is sent alone
  * @param linger how long a record may wait for others to share its batch
  * @param deliveryTimeout how long a record is retried before it fails
  * @param requestTimeout after this time without an answer, a request counts as lost

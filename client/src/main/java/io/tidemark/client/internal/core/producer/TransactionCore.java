@@ -28,14 +28,14 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Implements a transactional producer's exchange with the coordinators (KIP-98, KIP-890). It
- * obtains a producer ID and epoch, and then commits or aborts one transaction at a time, while
- * {@link ProducerCore} writes the records. It performs no I/O, and returns {@link
+ * Implements a transactional producer's exchange with the transaction and group coordinators
+ * (KIP-98, KIP-890). It obtains a producer ID and epoch, and then commits or aborts one transaction
+ * at a time, while {@link ProducerCore} writes the records. It performs no I/O, and returns {@link
  * TransactionEffect}s for its actor to carry out.
  *
  * <p>Invariants: one request is outstanding at a time. An unanswered commit may have succeeded, so
- * it is retried and never turned into an abort. Even if its caller has timed out, it must be
- * resolved before the next transaction begins.
+ * it is retried and never turned into an abort. Even if the caller has timed out, the next
+ * transaction begins only after the coordinator has answered that commit.
  */
 public final class TransactionCore {
   private static final long LOOKUP_NANOS = 200_000_000;

@@ -6,11 +6,12 @@ package io.tidemark.client.internal.core.session;
  * every request wait until it timed out (M23).
  *
  * <p>As in CoDel (Nichols and Jacobson, 2012), a burst is acceptable as long as the queue drains. A
- * queue that keeps growing over several measurement intervals is overloaded, and is then kept
- * short. Times are monotonic nanoseconds.
+ * queue that keeps growing over several measurement intervals of at least 250 ms counts as
+ * overloaded. Requests that would have to wait long are then rejected, which keeps the queue short.
+ * Times are monotonic nanoseconds.
  *
- * <p>Invariant: only a reply ends an interval. A GC pause or a failover therefore counts as at most
- * one interval, and is not mistaken for overload.
+ * <p>Invariant: an interval ends only when a reply arrives, and not on a timer. A GC pause or a
+ * failover therefore counts as at most one interval, and is not mistaken for overload.
  */
 public final class AdmissionControl {
   public static final String REASON =
@@ -65,8 +66,8 @@ public final class AdmissionControl {
   /**
    * Call it for each new call, also for one that is then refused.
    *
-   * @param inAllQueues of this caller. One that limits its calls in flight causes no overload,
-   *     though they collect in its slowest queue
+   * @param inAllQueues the number of requests in all queues of this client. A client that limits
+   *     its requests in flight causes no overload, although they collect in its slowest queue
    */
   public void arrived(int queued, int inAllQueues) {
     current.mostInAll = Math.max(current.mostInAll, inAllQueues);

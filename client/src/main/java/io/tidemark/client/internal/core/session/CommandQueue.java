@@ -16,8 +16,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Sends a client's commands, in order and in batches, to the state machines or the journal of one
- * partition.
+ * Sends a client's commands, in order and in batches, to the state machines or the replicated
+ * journal of one partition.
  *
  * <p>A retry must not run a command twice. The queue therefore opens a session with the leader and
  * gives each command a sequence number, which stays the same in every retry (M5, M7).
@@ -66,7 +66,10 @@ final class CommandQueue {
   private long sendAt;
   private long added;
 
-  /** Of the replies since the last request without commands. The replicas may still keep them. */
+  /**
+   * The size of the replies since the last request without commands. Replicas keep a reply for
+   * retries until the client acknowledges it.
+   */
   private long replyBytes;
 
   /**

@@ -17,13 +17,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Batches and sends a client's queries to the state machines or the journal of one partition. There
- * are separate queues for linearizable queries, for queries that accept stale data, and for
- * watches, which are answered only when the state changes.
+ * Batches and sends a client's queries to the state machines or the replicated journal of one
+ * partition. There is one queue for each kind of query: linearizable queries, linearizable queries
+ * that must go to the leader, queries that accept stale data, and watches, which are long polls for
+ * a change of the state.
  *
- * <p>Queries go to the replica on the client's own node if that replica can serve them, and
- * otherwise to the leader. After the local replica has failed to respond, they go to the leader for
- * one second.
+ * <p>Unless they must go to the leader, queries go to the replica on the client's own node if that
+ * replica is in sync or the query accepts stale data. Otherwise they go to the leader, as they also
+ * do for one second after the local replica has failed to serve a request.
  */
 final class ReadQueue {
 

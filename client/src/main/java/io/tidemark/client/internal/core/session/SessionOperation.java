@@ -10,8 +10,8 @@ import java.util.function.IntUnaryOperator;
  * journal, with its timeout and the callback for its result.
  *
  * @param kind whether this is a command, a query (and with which consistency), or a watch, which is
- *     a query that is answered after the next change. A linearizable query waits for the client's
- *     earlier commands to the same partition
+ *     a long poll for the next change. A linearizable query waits for the client's earlier commands
+ *     to the same partition
  * @param partitionOf computes the target partition from the topic's number of partitions
  * @param body the serialized request, which only the receiver interprets. It must not be modified
  * @param position a log offset, or 0 if none applies. A query's answer reflects at least the
@@ -35,7 +35,7 @@ public record SessionOperation(
   public enum Delivery {
     /** On the client's thread. It must not block, and runs none of the application's code. */
     DIRECT,
-    /** On the application's threads. Later results pass it if it blocks. */
+    /** On the application's threads. If the callback blocks, later results can overtake it. */
     POOLED,
     /** On the application's threads, after the earlier results of this kind. */
     ORDERED
