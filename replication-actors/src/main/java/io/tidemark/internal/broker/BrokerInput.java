@@ -80,7 +80,7 @@ public sealed interface BrokerInput {
   /** This node is about to stop: hand over the leaderships. */
   record LeaveRequested() implements BrokerInput {}
 
-  /** Expected every {@code BrokerCore.TICK_NANOS}. */
+  /** The periodic timer has fired. {@code BrokerCore.nanosToTick} gives the interval. */
   record TimePassed() implements BrokerInput {}
 
   /**

@@ -18,9 +18,10 @@ import java.util.UUID;
 
 /**
  * Registers a broker with the controller, sends its heartbeats, and negotiates its controlled
- * shutdown (KIP-631). The broker registers with a unique incarnation ID and receives a broker
- * epoch, the number that identifies this registration. If the controller no longer accepts that
- * epoch, the broker registers again with a new incarnation ID.
+ * shutdown (KIP-631). The broker registers with a random incarnation ID, by which the controller
+ * tells a retry from a new registration, and receives a broker epoch, the number that identifies
+ * this registration. If the controller no longer accepts that epoch, the broker registers again
+ * with a new incarnation ID.
  *
  * <p>Invariant: at most one request is outstanding. A response to any retry of that request is
  * valid, because the controller gives each incarnation only one broker epoch, and a heartbeat

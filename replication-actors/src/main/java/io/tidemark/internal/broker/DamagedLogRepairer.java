@@ -24,10 +24,11 @@ import java.util.function.Predicate;
  * be elected), the log is moved to a quarantine folder, and the replica copies its leader's log
  * from the start.
  *
- * <p>Invariants: a log is quarantined only while another replica leads or a backup is being
- * restored, and this replica is in neither ISR nor ELR. The last replica with a partition's records
- * therefore keeps them. While the replica stays on this broker, a quarantined record is deleted
- * only when the new log has it.
+ * <p>Invariants: a log is quarantined only if this replica is in neither ISR nor ELR, and can get
+ * the records back from another replica that leads or from a backup that is being restored. The
+ * last replica with a partition's records therefore keeps them. While the replica stays on this
+ * broker, the quarantined log is kept until the new log is in sync. If the disk is full, files
+ * whose records the new log already has are deleted earlier.
  */
 final class DamagedLogRepairer {
   /** Interval for retries, because the replica may have to stop first, and the disk may fail. */

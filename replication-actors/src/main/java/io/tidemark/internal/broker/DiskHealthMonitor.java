@@ -14,9 +14,9 @@ import java.util.Optional;
  * broker's partition leaderships elsewhere. The controller would not notice by itself, because
  * heartbeats continue. Followers need no such rule, because their leaders remove them from the ISR.
  *
- * <p>A hanging disk commits nothing, so the broker keeps a leadership only as the last in-sync
- * replica. A slow or full disk still does some work, so its replicas also stay where the minimum
- * ISR size requires them.
+ * <p>A hanging disk commits nothing, so the broker keeps leading only the partitions that have no
+ * other in-sync replica. A slow or full disk still does some work, so in that case the broker also
+ * keeps leading the partitions whose ISR would fall below {@code min.insync.replicas} without it.
  */
 final class DiskHealthMonitor {
   /** So much new space on a full disk is a reason to retry the logs that have failed. */

@@ -26,8 +26,9 @@ import java.util.function.Predicate;
 
 /**
  * Works out what a change of the cluster metadata means for a broker's replicas. Each affected
- * replica is sent a {@link PartitionView}, which holds its leader, ISR and topic settings, until it
- * confirms receipt. Replicas that are no longer assigned to the broker are listed for removal.
+ * replica is sent a {@link PartitionView}, which holds its leader, ISR and topic settings. The view
+ * is sent again until the replica confirms receipt. Replicas that are no longer assigned to the
+ * broker are listed for removal.
  *
  * <p>A broker can have thousands of replicas, so only changed partitions are examined, unless a
  * broker's registration or the state of a restore has changed.
@@ -54,7 +55,7 @@ final class PartitionViewTracker {
   /** Replicas that were assigned to this broker since then. */
   private final Set<PartitionId> started = new HashSet<>();
 
-  /** The replicas to remove, with the time of the last request. */
+  /** The replicas to remove, each with the time at which its next removal request is due. */
   private final Map<PartitionId, Long> removing = new HashMap<>();
 
   /** Those of them whose logs are being deleted. This ends before the replica may start again. */
@@ -192,9 +193,10 @@ final class PartitionViewTracker {
   }
 
   /**
-   * Returns whether the metadata contains this incarnation and is not older than what this broker
-   * has already seen. A quorum member that restarts begins with older metadata; a partition that is
-   * missing there may still exist.
+   * Returns whether the metadata contains this broker's current registration, and is not older than
+   * metadata that this broker has already seen. Outdated metadata, such as a node reads from its
+   * disk at startup, may lack a replica that is assigned to this broker by now, and acting on it
+   * could delete that replica's log.
    */
   boolean isCurrent(MetadataImage image, long brokerEpoch) {
     RegisteredBroker me = image.brokers().get(self);

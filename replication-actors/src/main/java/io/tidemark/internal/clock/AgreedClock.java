@@ -13,9 +13,11 @@ import java.util.Optional;
  * reading for each heartbeat, and follows the median in the controller's response ({@link
  * ClockMedianTracker}).
  *
- * <p>Like NTP, it accepts a sudden jump only after the jump has persisted for a while. This filters
- * out delayed responses, and brief clock errors in a cluster of one node. The class reads no clock
- * itself: each {@code now} is monotonic time in nanoseconds.
+ * <p>Like NTP, it normally accepts a sudden jump of the median only after the jump has persisted
+ * for a while. This filters out delayed responses, and brief clock errors in a cluster of one node.
+ * A median of several clocks is accepted at once, however, if the previous estimate was not
+ * confirmed by several clocks. The class reads no clock itself: each {@code now} is monotonic time
+ * in nanoseconds.
  */
 public final class AgreedClock {
   private static final long JUMP_NANOS = 5_000_000_000L;

@@ -9,8 +9,8 @@ package io.tidemark.internal.clock;
  * @param latestMs the upper bound: a majority of the clocks has not passed this time
  * @param isKnown false until the node has learned the median after its start. Both bounds then come
  *     from the node's own wall clock
- * @param isDoubted whether the time results from a large forward jump of a single clock that is not
- *     accepted yet; see {@link ClockJumpGuard}
+ * @param isDoubted whether the time results from a large forward jump of the only available clock,
+ *     so that it must not yet be used to delete data; see {@link ClockJumpGuard}
  */
 public record AgreedTime(long earliestMs, long latestMs, boolean isKnown, boolean isDoubted) {
 

@@ -9,10 +9,10 @@ import java.util.OptionalLong;
  *
  * <p>The node cannot tell a wrong clock from a long downtime, and trusting a wrong clock would
  * delete records early. It therefore accepts the new time only after an hour, in which NTP or an
- * operator can correct the clock.
+ * operator can correct the clock. Retention does not wait for that hour if the disk is nearly full.
  *
- * <p>Invariant: a pause ends after an hour of running time, whatever the size of the jump. Neither
- * a restart nor a further jump starts that hour again.
+ * <p>Invariant: a pause ends after at most an hour of running time, whatever the size of the jump.
+ * Neither a restart nor a further jump starts that hour again.
  *
  * @param trustedOffsetMs the last accepted time, minus the monotonic clock
  * @param pausedSinceMs when the pause began, on the monotonic clock; negative if it began before a

@@ -15,15 +15,16 @@ import java.util.Set;
  *
  * <p>The cluster ID keeps out the nodes of other clusters, as in KIP-595. But a clone, such as a
  * staging node started from a snapshot of a production disk, has the same IDs as a node that has
- * legitimately moved to a new address. This check accepts a move only if the peer's configured
- * voter addresses are mostly known in this cluster, and the original no longer appears to run at
- * the old address.
+ * legitimately moved to a new address. This check accepts a move only if at least half of the
+ * peer's configured voter addresses are known in this cluster, and the original no longer appears
+ * to run at the old address.
  *
  * @param image this node's committed metadata
  * @param metAt the address from which the quorum last accepted a message of each broker. The
  *     metadata alone is not enough, because a voter's new address may be committed only once that
  *     voter takes part again
- * @param works whether this node's quorum has recently committed a record
+ * @param works whether this node's quorum has recently committed a record. Only then can the
+ *     metadata be trusted to show whether the original node still runs
  * @param isVouched whether this node, if it is new, may join the peer's cluster although their
  *     configured voters differ, because most of its own configured voters support that choice
  */

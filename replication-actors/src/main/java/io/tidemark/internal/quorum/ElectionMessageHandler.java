@@ -25,8 +25,10 @@ import java.util.List;
 
 /**
  * Handles the Raft election messages that a member of the controller quorum receives: requests for
- * votes and pre-votes, their responses, and a leader's announcements that its epoch begins or ends.
- * It decides how to react, and {@link RoleTransitions} carries out the change of role.
+ * votes and pre-votes, their responses, and a leader's announcements that its epoch (Raft term)
+ * begins or ends. A pre-vote asks whether a member would grant its vote, without starting a new
+ * epoch. This class decides how to react, and {@link RoleTransitions} carries out the change of
+ * role.
  *
  * <p>Invariant: a member votes for at most one candidate per epoch, and only if that candidate's
  * log is at least as up to date as its own.

@@ -47,7 +47,7 @@ final class FallbackMetadataFetcher {
   private final QuorumSettings settings;
   private final RoleTransitions roles;
 
-  /** The node has all committed records below it. Nothing is read before it has any. */
+  /** The node has all committed records below this offset. Nothing is fetched while it is 0. */
   private long offset;
 
   /** Whether the quorum has accepted this directory. An old copy must get no metadata. */

@@ -19,8 +19,9 @@ import java.util.Map;
  * or an operator confirms that there never was one. A node that is the only configured voter has
  * nobody to ask, so it first waits briefly for an existing cluster to contact it.
  *
- * <p>Invariant: a wiped directory does not inherit its predecessor's right to vote, so no node
- * votes twice in an epoch.
+ * <p>Invariant: a node with a wiped disk, which has forgotten its votes, cannot vote a second time
+ * in an epoch. Its new directory has a new ID, whereas the voters that it adopts still list the old
+ * ID.
  */
 final class QuorumBootstrap {
   private final QuorumMember me;

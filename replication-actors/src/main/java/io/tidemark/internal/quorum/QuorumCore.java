@@ -38,7 +38,9 @@ import java.util.Objects;
  *
  * <p>Invariant: while election state (epoch, leader, vote or voters) is being written to disk,
  * other inputs are queued in order, so that the member never acts on state that a crash could
- * erase. The only exception is a fetch, which may be redirected to the leader at once.
+ * erase. The exceptions do not depend on that state: if the disk hangs, the member keeps reading
+ * committed metadata from the leader ({@link FallbackMetadataFetcher}), and redirects other
+ * members' fetches to that leader.
  */
 public class QuorumCore {
   /** Maximum number of waiting inputs; further ones are dropped, as a network would. */

@@ -12,9 +12,10 @@ import java.util.Set;
 
 /**
  * Decides what a member of the controller quorum does when the timeout of its current role expires.
- * A voter without a leader asks for pre-votes, and a leader that no longer hears from a majority
- * resigns. A member that cannot be elected sends Hello requests, which ask the other members for
- * the current voters and leader.
+ * A voter without a leader asks the other voters whether they would elect it (a pre-vote). A leader
+ * that no longer hears from a majority resigns. A member that cannot be elected, such as a node
+ * that is not a voter, sends Hello requests, which ask the other members for the current voters and
+ * leader.
  */
 final class QuorumTimeoutHandler {
   private final QuorumMember me;

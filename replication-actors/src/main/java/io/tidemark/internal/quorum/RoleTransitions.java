@@ -37,8 +37,8 @@ import java.util.function.Consumer;
  * and carries out changes of that role.
  *
  * <p>A member that forgot its vote in a crash could vote twice in one epoch. Each change therefore
- * ends the old role, writes the new epoch, vote and leader to disk, and starts the new role only
- * when that write is durable.
+ * ends the old role, writes the epoch, vote and leader to disk if they have changed, and starts the
+ * new role only when that write is durable.
  */
 class RoleTransitions {
   static final int NO_NODE = -1;

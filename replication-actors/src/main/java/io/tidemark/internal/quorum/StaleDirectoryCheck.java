@@ -18,14 +18,15 @@ import java.util.function.Supplier;
  * Keeps data directories with outdated Raft state out of the controller quorum.
  *
  * <p>A directory that was rolled back, for example from a disk snapshot, has forgotten votes and
- * acknowledged records. It is detected because its metadata log ends below the offset that the
- * controller has recorded for it. A directory is also stale if an operator has since rebuilt the
- * quorum from one surviving node. Such a forced recovery raises a number called the generation,
- * which all quorum messages carry. In both cases the node restarts with a new directory ID, so that
- * the quorum treats it as a new member.
+ * acknowledged records. The rollback is detected if the directory's metadata log ends below the
+ * offset that the controller has recorded for it. A directory is also stale if an operator has
+ * since rebuilt the quorum from one surviving node. Such a forced recovery raises a number called
+ * the generation, which all quorum messages carry. In both cases the node restarts with a new
+ * directory ID, so that the quorum treats it as a new member.
  *
- * <p>Invariant: a rolled-back directory receives no metadata and casts no vote. It therefore stays
- * behind, and is detected again after each restart, until it has its new ID.
+ * <p>Invariant: a directory whose log ends below its recorded offset receives no metadata from, and
+ * gives no vote to, a member that knows that offset. The directory therefore stays behind, and is
+ * detected again after each restart, until it has its new ID.
  */
 public class StaleDirectoryCheck {
 

@@ -21,8 +21,9 @@ import java.util.function.Supplier;
 /**
  * The follower role of a partition replica during one leader epoch. {@link FollowerCore}, which the
  * controller quorum also uses, copies the leader's log. This class adds what only partitions need:
- * it enables throttling while the replica is out of sync, pauses copying while the disk is nearly
- * full, and serves consumers that read from this follower (KIP-392).
+ * it enables throttling while the replica is out of sync, serves consumers that read from this
+ * follower (KIP-392), and pauses copying while the disk is nearly full. Tidemark's internal topics
+ * are exempt from that pause until only the disk's reserved space is left.
  */
 final class PartitionFollowerCore implements ReplicaRole.Active {
   private static final long FULL_DISK_PAUSE_NANOS = 1_000_000_000;

@@ -50,10 +50,11 @@ import java.util.function.Supplier;
  * request or a completed write, into a list of effects. It has no clock or I/O of its own, so the
  * same code runs in the {@code PartitionReplica} actor and in the simulator.
  *
- * <p>Whenever the cluster metadata shows a new leader epoch, the replica ends its role and takes a
- * new one: leader ({@link PartitionLeaderCore}), follower ({@link PartitionFollowerCore}),
- * restoring a backup ({@link RestoringCore}), or idle. The log and its compaction outlive these
- * roles. Once the log has failed or the replica was removed, this instance takes no further role.
+ * <p>Whenever the cluster metadata shows a new leader epoch, or the broker has registered with the
+ * controller again, the replica ends its role and takes a new one: leader ({@link
+ * PartitionLeaderCore}), follower ({@link PartitionFollowerCore}), restoring a backup ({@link
+ * RestoringCore}), or idle. The log and its compaction outlive these roles. Once the log has failed
+ * or the replica was removed, this instance takes no further role.
  *
  * <p>Invariant: a role begins only when no write of the previous role is in progress. Otherwise it
  * would start from a log end offset that is about to change.

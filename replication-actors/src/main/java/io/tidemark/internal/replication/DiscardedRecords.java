@@ -11,8 +11,8 @@ import java.util.Optional;
  * <p>Followers discard records in several situations, but always by writing one of four events to
  * their event-sourced log: a truncation, a restart with an empty log, or the replacement of the
  * local records by a snapshot or by records in the object store. Deriving the description from the
- * event means that no situation can go unreported. Retention and compaction do not count, because
- * they remove records from all replicas alike.
+ * event means that no situation can go unreported. The routine deletions of retention and
+ * compaction do not count, because they remove records from all replicas alike.
  *
  * @param fromOffset the first discarded offset
  * @param untilOffset the offset after the last discarded one

@@ -16,8 +16,10 @@ import java.util.List;
  * has the replica's actor persist them one at a time. Replication, retention and compaction all
  * write through it, which gives their changes a single order.
  *
- * <p>Invariant: {@link #log()} changes only when a write is durable, so nothing that is
- * acknowledged from it can be lost in a crash.
+ * <p>Invariant: {@link #log()} changes only when the local journal has confirmed a write, so
+ * records that are acknowledged on the basis of that state are durable. By default, durable means
+ * flushed to disk. With {@code tidemark.replication.flush = os}, a partition's records have only
+ * been handed to the operating system.
  */
 public final class LogWriter {
   private final Deque<LogEvent> queue = new ArrayDeque<>();

@@ -28,7 +28,7 @@ public final class PauseAwareTimer {
     polledAt = now;
   }
 
-  /** Returns whether the wait has reached the limit, which may differ from look to look. */
+  /** Returns whether the wait has reached the limit, which may differ from one call to the next. */
   public boolean isOver(long limit, long now) {
     limitNanos = limit;
     waitedNanos = waitedNanos(now);

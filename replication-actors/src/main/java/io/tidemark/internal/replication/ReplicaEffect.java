@@ -33,7 +33,8 @@ public sealed interface ReplicaEffect {
   record Answer(long token, ReplicaResponse response) implements ReplicaEffect {}
 
   /**
-   * Keeps the sender of this unanswered fetch for {@link Push}, in place of the follower's last.
+   * Remembers the sender of this unanswered fetch as the destination of each later {@link Push} to
+   * that follower, replacing the previous destination.
    */
   record KeepFetch(int follower, long token) implements ReplicaEffect {}
 
@@ -157,7 +158,10 @@ public sealed interface ReplicaEffect {
     }
   }
 
-  /** Reads a page of a stream that begins at a committed offset, and answers with it. */
+  /**
+   * Reads a page of the records of one entity or state machine, beginning at a committed offset,
+   * and answers with that page.
+   */
   record WalkAndAnswer(long token, StreamWalk walk, int maxWaitMs, LogState log)
       implements ReplicaEffect {}
 

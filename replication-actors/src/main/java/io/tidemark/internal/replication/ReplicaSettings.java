@@ -14,7 +14,8 @@ package io.tidemark.internal.replication;
  * @param pendingMaxBytes maximum size of the writes that wait for a leader's disk, in bytes
  * @param retentionCheckMs how often a leader checks for records that can be deleted, in ms
  * @param slowFollowerTimeMaxMs how long a follower may delay the commit of records that a majority
- *     of the replicas already has, before it is removed from the ISR, in ms
+ *     of the replicas already has, before it is removed from the ISR, in ms. The leader extends
+ *     this limit while the majority is slow too
  * @param flushTimeMaxMs how long a broker's disk may delay writes before the broker hands its
  *     partition leaderships to other brokers, in ms
  */
@@ -42,7 +43,10 @@ public record ReplicaSettings(
   /** The same interval for a follower that may have readers. */
   public static final long HIGH_WATERMARK_READERS_INTERVAL_NANOS = 5_000_000;
 
-  /** So many slow writes in a row use up {@link #slowFollowerTimeMaxMs}. */
+  /**
+   * A single write counts as slow if it is late by {@link #slowFollowerTimeMaxMs} divided by this
+   * number.
+   */
   public static final int SLOW_WRITES = 4;
 
   public static final long NANOS_PER_MS = 1_000_000;

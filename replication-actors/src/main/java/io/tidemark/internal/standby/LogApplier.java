@@ -37,7 +37,7 @@ import java.util.function.Supplier;
  * Applies the committed records of a state machine or journal partition, in order, to the state
  * that one replica keeps in memory ({@link ReplicatedState}). On a follower, this class fetches the
  * records from the local log. On the leader, {@code StandbyLeader}, which runs the commands, passes
- * the records in as they are committed (M1).
+ * the records in as they are committed.
  *
  * <p>Compaction removes records that later ones replace, so a partly replayed log can yield a state
  * that never existed. The state therefore counts as complete only once the whole compacted part of
@@ -45,7 +45,7 @@ import java.util.function.Supplier;
  * removed tombstones that it had not applied.
  *
  * <p>Invariant: a complete state equals the result of applying the uncompacted log up to the same
- * offset (M11).
+ * offset (rule M11 in docs/internals/protocol.md).
  */
 final class LogApplier
     implements ReplicatedStateContext, CheckpointLoader.Target, CheckpointScheduler.Source {
@@ -202,7 +202,10 @@ final class LogApplier
     }
   }
 
-  /** While it leads, it gets the records from the leader, and ignores fetched ones. */
+  /**
+   * While this replica leads, {@code StandbyLeader} passes the records in, and fetched records are
+   * ignored.
+   */
   void setLeading(boolean isLeading) {
     leads = isLeading;
     caughtUp |= isLeading;

@@ -9,11 +9,12 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * Tracks a client request with several commands while the partition's leader executes them.
+ * Tracks a client request with several commands while the leader of a state machine or journal
+ * partition executes them.
  *
  * <p>So that slow commands do not delay replies that are ready, a request that has taken 100 ms is
  * answered early with the replies so far. The other commands keep running, and the client obtains
- * their replies by sending them again (M24).
+ * their replies by sending them again (rule M24 in docs/internals/protocol.md).
  */
 final class PendingCommandRequest {
   private static final long EARLY_ANSWER_NANOS = 100_000_000;
@@ -21,7 +22,9 @@ final class PendingCommandRequest {
   final SessionRequest request;
   final List<ByteBuffer> commands;
 
-  /** The replies so far; null until its turn. It may continue once for each of its commands. */
+  /**
+   * The replies so far, in the order of the commands; null until the leader begins this request.
+   */
   List<ByteBuffer> replies;
 
   boolean hasPrefetched;

@@ -8,7 +8,8 @@ import io.tidemark.internal.clock.AgreedTime;
  *
  * <p>It follows the wall-clock time on which the cluster's nodes agree, but ignores small backward
  * steps, so that state machines do not see time run backwards after a failover. Only if the last
- * timestamp is more than ten seconds ahead, which indicates a wrong clock, does it jump back (M18).
+ * timestamp is more than ten seconds ahead of the agreed time, which indicates a wrong clock, do
+ * the timestamps jump back (rule M18 in docs/internals/protocol.md).
  */
 final class RecordTimestampClock {
   /** A timestamp that is further ahead came from a wrong clock. The time does not wait for it. */

@@ -8,12 +8,16 @@ import java.util.List;
 
 /**
  * The stored replies of one client's session with a state machine or journal partition. They let
- * any leader answer a retried command without running it again (M5, M7). This class is immutable.
+ * any leader answer a retried command without running it again (rules M5 and M7 in
+ * docs/internals/protocol.md). This class is immutable.
  *
  * <p>Commands carry consecutive sequence numbers. Their replies are written to the partition's log
- * together with the commands' own records, and are kept until the client acknowledges them.
+ * together with the commands' own records, and are kept until the client acknowledges them or the
+ * session expires.
  *
  * @param id the session's ID, which is the log offset of the record that opened the session
+ * @param secret a number that the client chose when it opened the session. Its requests must repeat
+ *     the number, so that another client cannot use the session by naming its ID
  * @param acknowledged the sequence number below which the client needs no more replies. A command
  *     with a lower sequence number is no longer executed
  * @param kept the log records with the replies that are still retained, oldest first. It always

@@ -16,10 +16,11 @@ import java.util.function.Consumer;
  * thread, and the state has no clock or I/O of its own.
  *
  * <p>An implementation must keep committed state apart from changes that the leader has only
- * appended. Queries see only committed state, whereas commands see both (M2). If a command or query
- * throws, only that request fails, so neither may modify committed state. If another method throws,
- * the state is rebuilt from the log. The byte buffers passed to these methods are views of larger
- * buffers, so copy any bytes that you keep.
+ * appended. Queries see only committed state, whereas commands see both (rule M2 in
+ * docs/internals/protocol.md). If a command or query throws, only that request fails, so neither
+ * may modify committed state. An exception from a method that maintains the state, such as {@link
+ * #apply}, causes the state to be rebuilt. The byte buffers passed to these methods are views of
+ * larger buffers, so copy any bytes that you keep.
  */
 public interface ReplicatedState {
   /**
@@ -101,7 +102,10 @@ public interface ReplicatedState {
     answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, "it takes no messages"));
   }
 
-  /** Called every second, and on a leader every 50 ms while it is in use or {@link #isDueSoon}. */
+  /**
+   * Called at least once a second, and on a leader every 50 ms while it is in use or {@link
+   * #isDueSoon}.
+   */
   default void timePassed() {}
 
   /** Returns whether {@link #timePassed} may have work within the next two seconds. */

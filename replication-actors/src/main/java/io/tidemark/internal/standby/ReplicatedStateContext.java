@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 public interface ReplicatedStateContext {
   PartitionId partition();
 
-  /** The declarations of all nodes that run this state. */
+  /** The nodes that have started this state machine type, and the retention times they declared. */
   StateMachineHosts hosting();
 
   /** Monotonic time in nanoseconds. */
@@ -78,7 +78,7 @@ public interface ReplicatedStateContext {
    */
   void deliver(PartitionId to, ByteBuffer delivery, Consumer<SessionResponse> answer);
 
-  /** The highest version that all replicas have had (M17). */
+  /** The highest version of the state's code that all replicas have reached (M17). */
   int version();
 
   /**

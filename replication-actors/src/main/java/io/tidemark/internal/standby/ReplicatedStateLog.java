@@ -37,8 +37,8 @@ public interface ReplicatedStateLog {
   void replaceAttachment(long offset, Object attachment);
 
   /**
-   * Ends the group, which may have {@code ReplicatedStateContext.maxBytes}. Never call it within a
-   * command.
+   * Ends the current group of records, whose size must not exceed {@code
+   * ReplicatedStateContext.maxBytes}. Never call it within a command.
    */
   void endGroup();
 
@@ -57,6 +57,9 @@ public interface ReplicatedStateLog {
   /** The timestamp of the next record: the agreed time, in ms since the epoch (M18). */
   long timestamp();
 
-  /** The highest version that all replicas have had. It never falls (M17). */
+  /**
+   * The highest version of the state's code that all replicas have reached. It does not decrease
+   * after a rollback of that code (M17).
+   */
   int version();
 }

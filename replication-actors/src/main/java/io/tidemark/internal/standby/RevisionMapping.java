@@ -6,13 +6,14 @@ import java.nio.ByteBuffer;
 /**
  * Converts the log offsets of a state machine partition into revisions, which are version numbers
  * that keep increasing even if the log loses records. Revisions can therefore serve as fencing
- * tokens, with which an external system rejects a former holder of a lock (M21). Each leader has
- * its own mapping.
+ * tokens, with which an external system rejects a former holder of a lock (rule M21 in
+ * docs/internals/protocol.md). Each leader has its own mapping.
  *
  * <p>Offsets are reused after an unclean election or a restore from a backup, and no node may know
  * how high they had been. Each leader therefore starts its revisions no lower than the current time
  * in microseconds, which advances faster than a partition can append records. This is a hybrid
- * logical clock.
+ * logical clock. After a known loss of records, the leader adds a margin of 30 days, so revisions
+ * keep increasing unless the clocks have gone back by more than that.
  *
  * @param base the number that is added to a record's offset to obtain its revision
  */
@@ -23,7 +24,7 @@ record RevisionMapping(int leaderEpoch, long base) {
   /** After a known loss, the clocks may be 30 days behind those of the lost leaders. */
   private static final long MARGIN = 30 * 86_400_000_000L;
 
-  /** Those of the partition's new leader, whose first record gets the offset. */
+  /** Returns the mapping for the partition's new leader, whose next record gets this offset. */
   RevisionMapping next(PartitionState partition, long offset, long timeMs) {
     boolean hasLost =
         partition.uncleanEpoch() > leaderEpoch

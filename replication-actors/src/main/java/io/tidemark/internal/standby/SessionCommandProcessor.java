@@ -18,13 +18,13 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Runs clients' commands on the leader of a state machine or journal partition, in order and at
- * most once each.
+ * Runs clients' commands on the leader of a state machine or journal partition, so that each
+ * client's commands take effect in order and at most once.
  *
  * <p>A client retries after a timeout or failover without knowing whether its command ran. It
  * therefore opens a session and gives each command a sequence number. This class stores the replies
- * in the log, answers retries from them, and expires sessions whose clients have gone silent (M5 to
- * M7).
+ * in the log, answers retries from them, and expires sessions whose clients have gone silent (rules
+ * M5 to M7 in docs/internals/protocol.md).
  *
  * <p>Invariant: a command's records and its reply are in the same batch, and so are committed
  * atomically.

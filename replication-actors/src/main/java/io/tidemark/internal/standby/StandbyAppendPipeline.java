@@ -26,12 +26,12 @@ import java.util.function.BiConsumer;
  *
  * <p>On a network with long round trips, waiting for each append to be committed before sending the
  * next would add latency. Several appends may then be in flight at once. {@code RoundPacer} decides
- * when to start the next append, based on measured round-trip times (M25).
+ * when to start the next append, based on measured round-trip times.
  *
  * <p>Invariant: an append that is sent while an earlier append is in flight states the offset at
  * which it must begin. If the replica has rejected the earlier append, that offset does not match,
  * so the replica also rejects the later records, which were computed from the rejected changes
- * (M1).
+ * (rules M1 and M25 in docs/internals/protocol.md).
  */
 final class StandbyAppendPipeline {
   static final int RETRY_BACKOFF_MS = 5;

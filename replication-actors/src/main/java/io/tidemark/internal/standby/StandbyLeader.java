@@ -26,9 +26,10 @@ import java.util.function.Consumer;
  *
  * <p>It first appends an empty record, the marker. When the marker is committed and applied, the
  * state includes everything that earlier leaders committed, and commands can run. The log need not
- * be replayed, because the replica has been applying it as a follower (M1). This class reuses
- * {@link Coordinator}, which also stores consumer groups, to batch the commands' records and to
- * delay the replies until those records are committed.
+ * be replayed, because the replica has been applying it as a follower (rule M1 in
+ * docs/internals/protocol.md). This class reuses {@link Coordinator}, the generic part of the
+ * consumer group and transaction coordinators, to batch the commands' records and to delay the
+ * replies until those records are committed.
  */
 final class StandbyLeader {
   private static final int MAX_PENDING_REPLIES = 10_000;

@@ -29,12 +29,13 @@ import java.util.function.Consumer;
  *
  * <p>For a linearizable read, it asks the leader for the latest committed offset, and waits until
  * the log is applied that far. Reads share such a request, which is called a round. A local read,
- * which may return stale data, does not contact the leader and waits only for the minimum offset
- * that its client names (M8, M9). Watches, which are queries that wait for a change, use a separate
+ * which may return stale data, waits only for the minimum offset that its client names, and causes
+ * a request to the leader only if the replica has not reached that offset (rules M8 and M9 in
+ * docs/internals/protocol.md). Watches, which are queries that wait for a change, use a separate
  * instance so that they cannot starve other reads.
  *
- * <p>Invariant: a read uses only a round that began after the read arrived. An earlier round could
- * miss an acknowledged write.
+ * <p>Invariant: a linearizable read uses only a round that began after the read arrived. An earlier
+ * round could miss an acknowledged write.
  */
 final class StandbyReadQueue {
   /** Above the limit for new watches, so that those of a failed node find room. */

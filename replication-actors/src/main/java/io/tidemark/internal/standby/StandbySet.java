@@ -12,9 +12,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Decides which {@code Standby} instances run on a node. Each maintains the in-memory state of one
- * local replica of a state machine or journal topic whose state machine type or journal the
- * application has started on this node.
+ * Decides which {@code Standby} instances run on a node. A standby maintains the in-memory state of
+ * one replica of a state machine or journal partition. The node runs a standby for each such
+ * replica that it has, once the application has started that state machine type or journal on this
+ * node.
  *
  * <p>This class passes on only the metadata changes that concern an instance, because the
  * instance's mailbox grows while an application handler blocks. It also tracks which instances have

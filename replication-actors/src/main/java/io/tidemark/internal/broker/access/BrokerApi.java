@@ -22,8 +22,9 @@ import java.util.function.Consumer;
 
 /**
  * The interface through which code in a node's own process, such as the listener for Kafka clients,
- * management endpoints and tools, sends requests to the node's broker. Requests are authorized and
- * recorded in the metrics here, so that each caller need not do that itself.
+ * management endpoints and tools, sends requests to the node's broker. The methods that take a
+ * {@link Caller} check that caller's permissions. The other methods, such as {@link #image} and
+ * {@link #status}, do not, so check {@link #allows} before passing their results on to a client.
  *
  * <p>Any thread may call these methods, and they do not wait for the response. The response is
  * passed to a callback, possibly before the method returns. Callbacks must not block, because they

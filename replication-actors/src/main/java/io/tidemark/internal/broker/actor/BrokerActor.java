@@ -65,7 +65,8 @@ import java.util.function.Consumer;
  * The actor that runs a node's broker, which registers with the controller, sends heartbeats, and
  * starts and removes the node's partition replicas. {@link BrokerCore} makes these decisions
  * without I/O. This actor passes its messages to that core and executes the returned effects. It
- * also forwards requests to the node's replicas and consumer group coordinators.
+ * also forwards requests to the node's replicas and to its consumer group and transaction
+ * coordinators.
  */
 public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
 

@@ -50,8 +50,8 @@ import scala.concurrent.ExecutionContextExecutor;
 
 /**
  * Implements {@link BrokerApi}, through which network listeners and management code reach the
- * broker in their own process. It authorizes each request and forwards it to the partition's
- * replica or to the broker's actor.
+ * broker in their own process. It checks the permissions of the caller that a request names, and
+ * forwards the request to the partition's replica or to the broker's actor.
  */
 public final class LocalBroker implements BrokerApi {
   private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.BROKER);

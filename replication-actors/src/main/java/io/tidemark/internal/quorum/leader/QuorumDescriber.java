@@ -11,7 +11,7 @@ import java.util.TreeMap;
 
 /**
  * Builds the response to DescribeQuorum on the controller quorum's leader, which shows how far each
- * voter and observer has replicated the metadata log (KIP-836).
+ * voter and each observer (a node that does not vote) has replicated the metadata log (KIP-836).
  */
 final class QuorumDescriber {
   /** An observer is listed for five minutes after its last fetch. */

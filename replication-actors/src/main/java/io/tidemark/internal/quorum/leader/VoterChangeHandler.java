@@ -18,8 +18,9 @@ import java.util.stream.Collectors;
  * once the change is committed (KIP-853). It rejects changes that would leave the quorum without a
  * live majority.
  *
- * <p>Invariant: of two consecutive voter sets, at most one is uncommitted, and they differ by one
- * voter. So any majority of one overlaps with any majority of the other.
+ * <p>Invariant: a change adds or removes one voter, and begins only after the previous change is
+ * committed. Any majority of the old voters therefore overlaps with any majority of the new voters,
+ * so the two sets cannot elect different leaders.
  */
 final class VoterChangeHandler {
   private final LeaderCore core;

@@ -12,7 +12,8 @@ import java.util.Set;
 /**
  * Tracks when each voter last fetched from the controller quorum's leader. A leader on the minority
  * side of a network partition may have been replaced without noticing, so it resigns when no
- * majority has fetched for 1.5 fetch timeouts (KIP-595).
+ * majority has fetched for 1.5 times the quorum's fetch timeout (KIP-595). {@link QuorumLeader}
+ * extends that time if disk writes or votes have been slow.
  */
 public class VoterLivenessTracker {
   private final int self;

@@ -10,8 +10,9 @@ import io.tidemark.internal.replication.ReplicaSettings;
  *
  * @param electionTimeoutMs an election starts after a random time between this timeout and twice
  *     its value, in ms
- * @param fetchTimeoutMs a follower suspects a leader after this time without an answer to its
- *     fetches; a leader resigns after 1.5 times this time without fetches from a majority, in ms
+ * @param fetchTimeoutMs how long a follower waits for an answer to its fetches before it considers
+ *     the leader dead, in ms. A leader resigns if no majority has fetched for 1.5 times this
+ *     timeout, or longer if disks are slow
  * @param requestTimeoutMs how long to wait for a response, in addition to the time that a fetch may
  *     wait at the leader, in ms
  * @param fetchMaxWaitMs how long a fetch without new records waits at the leader, in ms; must be

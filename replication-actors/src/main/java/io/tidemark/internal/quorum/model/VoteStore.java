@@ -14,8 +14,8 @@ import java.util.function.Consumer;
  * leaders.
  *
  * <p>Invariants: (1) An action that depends on a promise runs only when the promise is on disk
- * (Raft §5.2: persistent state before any answer). (2) A role begins only when no write of the
- * previous role is in progress.
+ * (Raft §5.2: persistent state before any answer). (2) A new role, such as follower or leader,
+ * begins only when no write of the previous role is in progress.
  */
 public final class VoteStore {
   /** An election needs so many writes in a row: a vote, the leader's promise, and its epoch. */

@@ -29,7 +29,7 @@ public final class BackgroundLogger {
 
   private final ActorContext<?> context;
 
-  /** Use it only inside of that actor. */
+  /** Creates a logger that may be used only within the actor of this context. */
   public BackgroundLogger(ActorContext<?> context) {
     this.context = context;
   }

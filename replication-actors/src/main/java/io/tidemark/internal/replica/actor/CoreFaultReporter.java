@@ -4,10 +4,10 @@ import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.internal.supervision.BackgroundFailures;
 
 /**
- * Reports unexpected exceptions that the controller, a consumer group or transaction coordinator,
- * or the code that runs a state machine or journal partition has caught and recovered from. They
- * indicate bugs that would otherwise go unnoticed, so they appear in the cluster's status and, at
- * most once every ten seconds, in the log.
+ * Reports an unexpected exception that decision logic, such as the controller or a consumer group
+ * coordinator, has caught and recovered from. Such an exception indicates a bug that would
+ * otherwise go unnoticed, so it appears in the cluster's status and in the log. Each instance logs
+ * at most once every ten seconds.
  */
 public final class CoreFaultReporter {
   /** So that a client cannot fill the log by repeating a request. */
@@ -17,7 +17,7 @@ public final class CoreFaultReporter {
   private final BackgroundFailures failures;
   private long nextAt = System.nanoTime();
 
-  /** Use it only inside of that actor. */
+  /** Creates a reporter that may be used only within the actor of this context. */
   public CoreFaultReporter(ActorContext<?> context) {
     this.log = new BackgroundLogger(context);
     this.failures = BackgroundFailures.get(context.getSystem());

@@ -102,7 +102,7 @@ public final class FetchResponder {
                 failure));
   }
 
-  /** Reads a page of a stream from disk. */
+  /** Reads a page of the records of one entity or state machine from disk. */
   void answer(ReplicaEffect.WalkAndAnswer walk) {
     context.pipeToSelf(
         log.read(walk),

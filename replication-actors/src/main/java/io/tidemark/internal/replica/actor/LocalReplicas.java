@@ -26,10 +26,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A thread-safe registry of the partition replicas that run in this process. Network listeners,
- * coordinators and monitoring use it to reach a replica or read its offsets without going through
- * the broker's actor. It tracks the requests that it passes on, and fails them if the replica
- * stops, so that no caller waits forever.
+ * A thread-safe registry of the partition replicas that run in this process. Network listeners, the
+ * consumer group and transaction coordinators, and monitoring use it to reach a replica or read its
+ * offsets without going through the broker's actor. The registry tracks the requests that it passes
+ * on, and fails them if the replica stops, so that their callers do not wait forever. It also
+ * routes the commands and queries for state machines and the replicated journal to the partition's
+ * standby.
  */
 public final class LocalReplicas {
   /**
@@ -193,8 +195,8 @@ public final class LocalReplicas {
   }
 
   /**
-   * Like {@link #ask}, but checks a compressed batch on the caller's thread. A few bytes of it can
-   * take long, and the replica's thread also serves the followers.
+   * Like {@link #ask}, but checks a compressed batch on the caller's thread. Even a small batch can
+   * take long to decompress, and the replica's thread also serves the followers.
    *
    * @return how many bytes it has decompressed
    */

@@ -202,7 +202,7 @@ public final class LogAccess {
     return (from, limit, maxBytes) -> unchecked(() -> reader.read(log, from, limit, maxBytes));
   }
 
-  /** Runs one step of a pass, on another thread than the actor's. */
+  /** Runs one step of a compaction run, on another thread than the actor's. */
   CompletionStage<CleanerProgress> clean(LogCleaner cleaner) {
     BatchSource source = sourceOf(cleaner.plan().log());
     return offThread(() -> cleaner.step(source, clock.now().latestMs()));
@@ -271,7 +271,10 @@ public final class LogAccess {
             });
   }
 
-  /** Reads a page of a stream from disk, on another thread than the actor's. */
+  /**
+   * Reads a page of the records of one entity or state machine from disk, on another thread than
+   * the actor's.
+   */
   CompletionStage<ReadStreamResponse> read(ReplicaEffect.WalkAndAnswer read) {
     StreamWalk.Batches batches = offset -> reader.batchAt(read.log(), offset);
     return shared(

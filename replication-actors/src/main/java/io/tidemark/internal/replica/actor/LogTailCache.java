@@ -17,7 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * Keeps the newest batches of one log in memory, so that followers and readers that keep up need no
  * disk reads.
  *
- * <p>Invariant: it contains consecutive batches up to the log's durable end.
+ * <p>Invariant: the cache is either empty or contains consecutive batches up to the last one that
+ * has been written to disk.
  */
 public final class LogTailCache {
 

@@ -12,15 +12,16 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * Runs the disk reads of all partition replicas of a node on background threads. Reads wait in a
- * {@link DiskReadQueue}, which limits how many run at once and lets a retried request share the
- * read that is already under way. This class is thread-safe.
+ * Runs the disk reads with which a node's replicas answer requests, such as fetches, on background
+ * threads. Reads wait in a {@link DiskReadQueue}, which limits how many run at once and lets a
+ * retried request share the read that is already under way. This class is thread-safe.
  *
  * <p>So that one kind of reader cannot starve the others, there are three queues: one for external
  * clients' fetches and for timestamp searches, one for fetches from within the cluster, and one for
- * reading the records of individual entities and state machines. Many of these recover at once
- * after a failover, so the last queue gets only half of the disk dispatcher's threads. A follower
- * whose fetches waited behind those reads would drop out of the in-sync replicas.
+ * reading the records of individual entities and state machines. Many entities and state machines
+ * recover at once after a failover, so the last queue gets only half of the disk dispatcher's
+ * threads. A follower whose fetches waited behind those reads would drop out of the in-sync
+ * replicas.
  */
 final class NodeDiskReads implements Extension {
   static final String DISK_DISPATCHER = "tidemark.disk-dispatcher";

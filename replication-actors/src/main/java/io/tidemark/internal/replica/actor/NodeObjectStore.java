@@ -81,8 +81,10 @@ public final class NodeObjectStore implements AutoCloseable {
   }
 
   /**
-   * Shows the other nodes that this one uses the store. Call it regularly, from one thread: a node
-   * that leads nothing makes no other call. Uploads report the store's failures.
+   * Runs the store operation that shows other nodes that this node uses the store, unless the
+   * previous such operation is still running. Call this regularly and from one thread, because a
+   * node that leads no partition may not access the store otherwise. Failures are ignored here,
+   * since uploads report them.
    */
   public void announce(Runnable call) {
     if (announcing.isDone()) {

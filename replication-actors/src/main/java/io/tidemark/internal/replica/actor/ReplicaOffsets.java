@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Publishes a replica's offsets and health to other threads, so that monitoring can read them
- * without sending a message to the replica's actor. The actor updates them after every input, and
- * therefore does so without locks or allocation.
+ * without sending a message to the replica's actor. The actor updates them after every input, so
+ * updates must be cheap, and use no locks.
  */
 final class ReplicaOffsets {
   private final AtomicLong start = new AtomicLong(-1);

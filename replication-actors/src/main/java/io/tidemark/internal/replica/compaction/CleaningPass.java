@@ -20,10 +20,12 @@ import java.util.UUID;
 /**
  * Drives one compaction run (a pass) over a replica's log, while appends continue.
  *
- * <p>The pass first waits briefly for the newest records to be committed. The {@code LogCleaner}
- * then finds the records that newer ones have replaced (the mark phase) and, if that is worthwhile,
- * rewrites the surviving records (the sweep phase). The work is done in small steps with pauses, to
- * leave disk and CPU time for clients.
+ * <p>The pass first waits up to a second for the newest records to be committed. If it has to erase
+ * deleted data or urgently free space, it also waits a limited time for those records to be
+ * uploaded to the backup store. The {@code LogCleaner} then finds the records that newer ones have
+ * replaced (the mark phase) and, if that is worthwhile, rewrites the surviving records (the sweep
+ * phase). The work is done in small steps with pauses, to leave disk and CPU time for clients. The
+ * pauses are omitted once the log has grown by a quarter during the pass.
  *
  * <p>Invariant: at most one cleaner step or one log write of the pass is outstanding.
  */

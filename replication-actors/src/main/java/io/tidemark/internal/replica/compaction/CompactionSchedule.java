@@ -14,9 +14,10 @@ import io.tidemark.internal.replica.model.ReplicaInput;
  *
  * <p>A compaction pass first scans for dead records, which newer ones have replaced (mark), and may
  * then rewrite the log without them (sweep). This class remembers the last scan, so that a log
- * without dead records is not read again and again. The scan is also stored in the log, for the
- * time after a restart. A log is rewritten either to free space or to remove deleted data from the
- * disk within {@code max.compaction.lag.ms} ({@link ErasureDeadline}).
+ * without dead records is not read again and again. The result of the scan is also stored in the
+ * log, so that it survives a restart. The main reasons to rewrite a log are to free space, to
+ * fulfil an operator's request, and to remove deleted data from the disk within {@code
+ * max.compaction.lag.ms} ({@link ErasureDeadline}).
  *
  * <p>All times are in milliseconds. {@code now} is monotonic, and {@code wallClockMs} is Unix time.
  */

@@ -13,13 +13,14 @@ import io.tidemark.internal.log.compaction.CompactionSettings;
  * time within which deleted and overwritten data leaves the disk.
  *
  * <p>Erasing even one value rewrites the whole log, so deletions are collected for three quarters
- * of the time between the minimum and the maximum lag. The last quarter is a reserve for waiting
- * for an out-of-sync replica, for the compaction run itself, and for a second run if the first one
- * was incomplete.
+ * of the time between {@code min.compaction.lag.ms} and {@code max.compaction.lag.ms}. The last
+ * quarter is a reserve for waiting for an out-of-sync replica, for the compaction run itself, and
+ * for a second run if the first one was incomplete.
  *
- * <p>Invariant: the deadline is computed from {@link ErasureProgress}, which is stored in the log
- * and advances only when deleted data has actually been erased. A restart therefore does not
- * postpone the deadline.
+ * <p>Invariant: the deadline is computed from {@link ErasureProgress}, which records up to what
+ * time deletions have been erased. That progress is stored in the log, and advances only when a run
+ * has erased the deleted data or has found none. A restart therefore does not postpone the
+ * deadline.
  */
 record ErasureDeadline(CompactionSettings settings) {
   private static final long DAY_MS = 86_400_000;

@@ -9,8 +9,12 @@ import io.tidemark.internal.replication.ReplicaSettings;
  * the records as they were written, so compaction normally stays below that offset. Followers
  * observe the limit too, because they may have to continue the uploads after a failover.
  *
- * @param uploadIntervalMs the time between the leader's uploads, which bounds how long an urgent
- *     compaction waits for the next upload; 0 on a follower, which does not upload
+ * @param archived the offsets up to which the leader has uploaded the log
+ * @param uploadIntervalMs the time between the leader's uploads; 0 on a follower, which does not
+ *     upload. It limits the wait for an upload when compaction is urgent, because an operator has
+ *     requested it or disk space is short
+ * @param isUploadingBase whether the leader is uploading a full copy of its compacted log. Another
+ *     compaction run would force that upload to start again
  */
 public record UploadCompactionLimit(
     Archived archived, long uploadIntervalMs, boolean isUploadingBase) {

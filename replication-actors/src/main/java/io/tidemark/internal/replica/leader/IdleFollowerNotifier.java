@@ -15,8 +15,8 @@ import io.tidemark.internal.replication.leader.LeaderCore;
  * fetch or its response is lost, the follower would not notice for just as long, and new records
  * could not be committed. The leader therefore sends it a wake-up request.
  *
- * <p>Invariants: an idle leader needs no timer for this. Only fetches acknowledge records, so a
- * lost wake-up causes a delay but no data loss.
+ * <p>Invariants: no wake-up is scheduled while all in-sync followers are up to date. Only fetches
+ * acknowledge records, so a lost wake-up causes a delay but no data loss.
  */
 public final class IdleFollowerNotifier {
   /** The answer to a wake-up is not needed, and no other request has this ID. */

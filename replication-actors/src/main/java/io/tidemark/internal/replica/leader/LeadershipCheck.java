@@ -28,10 +28,12 @@ import java.util.function.Consumer;
  * <p>During a network partition, a new leader may have committed more records, and the old leader's
  * answer would cause a stale read. The leader therefore asks every replica that could have been
  * elected whether it is still in this epoch. This is Raft's read index (thesis §6.4), with the
- * electable replicas in place of a majority. Waiting requests share one round of such checks.
+ * electable replicas in place of a majority. Asking all these replicas once is called a round, and
+ * the waiting requests share a round.
  *
- * <p>Invariant: a round counts only for requests that arrived before it began. It thus also
- * confirms earlier rounds that are still in flight (M25).
+ * <p>Invariant: a round counts only for requests that arrived before it began. A replica's
+ * confirmation therefore also counts for earlier rounds that are still in flight, but not for later
+ * rounds (rule M25 in docs/internals/protocol.md).
  */
 public final class LeadershipCheck {
   static final int MAX_WAITING = 1_000;

@@ -25,9 +25,8 @@ import java.util.List;
  *
  * <p>Invariants: only committed records are deleted. A deletion is confirmed only when all in-sync
  * replicas have applied it, so that the records cannot reappear after a failover. If there is an
- * object store, the log start passes records that are not uploaded only when the disk is nearly
- * full. The local start offset never passes such records, and always lies on a possible boundary
- * between two uploaded objects.
+ * object store, a deletion waits until the records have been uploaded, unless the disk is nearly
+ * full. Tiered storage removes local records only after their upload, even on a full disk.
  */
 public final class LogStartOffsetTracker {
   private static final int MAX_WAITING = 1_000;

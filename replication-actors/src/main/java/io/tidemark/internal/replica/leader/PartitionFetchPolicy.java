@@ -11,8 +11,9 @@ import java.util.Map;
 
 /**
  * The rules by which a partition's leader treats fetches. Only assigned replicas with a current
- * broker epoch may fetch as followers, and those outside the ISR are throttled. A consumer in
- * another rack is redirected to an in-sync follower in that rack, if there is one (KIP-392).
+ * broker epoch may fetch as followers, and those outside the ISR are throttled. A consumer that is
+ * not in the leader's rack is redirected to an in-sync follower in the consumer's rack, if such a
+ * follower has the requested offset (KIP-392).
  */
 public final class PartitionFetchPolicy implements FetchPolicy {
   private final InSyncReplicas isr;

@@ -14,13 +14,14 @@ import java.util.Map;
 /**
  * Lets a partition's leader remove followers from the ISR that are much slower than a majority of
  * the replicas. Every commit waits for the whole ISR, so one degraded disk would otherwise slow all
- * writes without ever exceeding the maximum lag time. A majority, and at least the minimum ISR
- * size, always remains.
+ * writes without ever exceeding the maximum lag time. This class never shrinks the ISR below a
+ * majority of the replicas, or below {@code min.insync.replicas}.
  *
- * <p>A follower is <i>late</i> when it has lacked records that the majority has for too long. The
- * delays of consecutive slow writes add up and one quick write clears them, which distinguishes a
- * degraded follower from a briefly busy one. A late follower goes <i>on probation</i>, and must
- * keep up for a while before it may rejoin.
+ * <p>A follower is <i>late</i> when it takes too long to acknowledge records that the majority
+ * already has. The delays of consecutive slow writes add up and one quick write clears them, which
+ * distinguishes a degraded follower from a briefly busy one. A late follower goes <i>on
+ * probation</i>, and must keep up for a while before it may rejoin, unless the ISR needs it to
+ * reach that size again.
  *
  * <p>Three rules keep the ISR from flapping. The time limit grows with the majority's own latency,
  * pauses of the leader's process do not count, and probation gets longer if a follower is soon late
@@ -60,7 +61,7 @@ public class SlowFollowerDetector {
    */
   private static final int SLOW_TIMES = 32;
 
-  /** One incarnation of a follower. */
+  /** The state of one follower, which is discarded when its broker epoch changes. */
   private static final class Follower {
     private final long brokerEpoch;
 

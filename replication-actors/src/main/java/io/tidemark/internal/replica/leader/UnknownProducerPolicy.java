@@ -19,9 +19,9 @@ import java.util.Map;
  * first batch during a failover, and accepting it would leave that first batch permanently out of
  * order (KAFKA-15591).
  *
- * <p>Needless errors make some clients lose records, so a batch is rejected only if an earlier one
- * is certainly missing: the log cannot have forgotten this producer, or this replica has itself
- * rejected the earlier batch.
+ * <p>Needless errors make some clients lose records, so a batch is rejected only if there is
+ * evidence that an earlier batch is missing: the log cannot have forgotten this producer, or this
+ * replica has itself rejected another batch of the producer within the last ten seconds.
  *
  * <p>Producers retry in order. If the lowest rejected sequence number arrives again, it is
  * therefore accepted, because the earlier batches will never come. They may have gone to a deleted

@@ -50,7 +50,10 @@ public final class UploadScheduler {
 
   private ArchiveTask running;
 
-  /** This offset is due as soon as it is stable. A new leader completes the earlier epochs. */
+  /**
+   * The records below this offset are uploaded as soon as the last stable offset reaches it. It
+   * begins at the start of this epoch, so that a new leader uploads what earlier leaders have left.
+   */
   private long wanted;
 
   /** The records below this stable offset are uploaded without delay. */

@@ -14,6 +14,7 @@ import java.util.Map;
  *     controller
  * @param rack this broker's rack; empty when unknown
  * @param peers the other brokers that have a replica of the partition, by broker ID
+ * @param restore how a restore from a backup affects the topic, for example by pausing retention
  */
 public record PartitionView(
     PartitionId partition,
@@ -40,7 +41,7 @@ public record PartitionView(
   }
 
   /**
-   * @param brokerEpoch the broker's incarnation
+   * @param brokerEpoch the number that identifies that broker's current registration
    * @param eligible whether it can be in the ISR: its broker is neither fenced nor shutting down,
    *     and its replica is online
    * @param rack empty when unknown

@@ -22,7 +22,7 @@ import java.util.UUID;
  */
 public sealed interface ReplicaInput {
 
-  /** The log is recovered. Sent once; earlier inputs have no effect. */
+  /** The log is recovered. Sent once; the replica takes no role before that. */
   record LogRecovered(LogState log) implements ReplicaInput {}
 
   /** The event that was to be persisted is durable. */
@@ -110,7 +110,8 @@ public sealed interface ReplicaInput {
    * From now on, records at or above this offset stay and replace nothing, because a reader on this
    * node still needs them. An internal topic is not cleaned before its first limit.
    *
-   * @param noLagBytes a running count of the records that replace others without the minimum lag
+   * @param noLagBytes the total size so far of the records that replace older records without
+   *     waiting for the minimum compaction lag
    */
   record LimitCompaction(long offset, long noLagBytes) implements ReplicaInput {}
 

@@ -9,9 +9,9 @@ import io.tidemark.internal.metadata.TimestampRules;
  *
  * @param minInsyncReplicas a write is committed only while at least this many replicas are in sync
  * @param maxBatchBytes maximum size of a produced batch
- * @param retentionBytes minimum size of the records that each partition keeps; {@link #UNLIMITED}
- *     keeps all
- * @param retentionMs minimum time for which a record is kept; {@link #UNLIMITED} keeps it forever
+ * @param retentionBytes the size of a partition above which its oldest records are deleted; {@link
+ *     #UNLIMITED} for no size limit
+ * @param retentionMs the age after which records are deleted; {@link #UNLIMITED} for no age limit
  * @param internal whether Tidemark keeps its own state, such as consumer groups, in the topic, so
  *     that clients may not produce to it
  * @param compaction the settings for log compaction; null if the topic is not compacted

@@ -9,8 +9,9 @@ import io.tidemark.internal.replication.throttle.ReplicationThrottle;
  * at the same time. Permission to be one of them is called a turn.
  *
  * <p>The first fetch requests no records, only the leader's offsets. A replica that lacks committed
- * records then waits for a turn until it has caught up once. After that it is no longer throttled,
- * because the leader's high watermark waits until it joins the ISR.
+ * records then needs a turn for its fetches. Once it has caught up, it is no longer throttled: the
+ * leader's high watermark already waits for a follower that is about to join the ISR, so throttling
+ * would delay commits.
  */
 final class CatchUpThrottle {
   /**
@@ -30,8 +31,8 @@ final class CatchUpThrottle {
   }
 
   /**
-   * Returns the time of the next fetch, or of the next question if the replica must wait. Asking
-   * keeps its place in the queue.
+   * Returns the time of the next fetch, or the time at which to call again if the replica must
+   * wait. Each call preserves the replica's place in the queue.
    *
    * @param missing known number of committed records that this replica lacks
    */

@@ -20,7 +20,9 @@ import java.util.List;
  * restarts with an empty log at the leader's log start offset. This class reports the decision and
  * returns it as a log event, which the caller writes.
  *
- * <p>Invariant: a partition's committed records are truncated only after an unclean election.
+ * <p>Invariant: a partition's follower truncates records below its own high watermark only after an
+ * unclean election. If the leader lacks such records for any other reason, the follower keeps its
+ * log and stops fetching.
  */
 final class DivergenceResolver {
   private final FollowerIdentity who;

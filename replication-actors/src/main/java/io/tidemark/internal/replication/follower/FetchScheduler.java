@@ -20,7 +20,7 @@ import io.tidemark.internal.retry.RetryState;
  *
  * <p>A busy follower fetches again at once, but a node with thousands of partitions cannot afford
  * that for all of them. An idle follower therefore lets the leader hold its fetch for longer, or
- * <em>parks</em> it, which means that the fetch may wait at the leader for minutes ({@link
+ * <em>parks</em> the fetch, which means that the fetch may wait at the leader for minutes ({@link
  * FetchRequest#PARKED_WAIT_MS}) unless records arrive. A follower outside the ISR is rate-limited
  * by {@link CatchUpThrottle}, and a failed request is repeated after a backoff.
  *

@@ -19,7 +19,8 @@ import io.tidemark.internal.retry.RequestIdGenerator;
 import java.util.List;
 
 /**
- * Copies one leader's log during one leader epoch. The follower repeats this loop:
+ * The follower's side of log replication during one leader epoch, for a partition or for the
+ * controller quorum's metadata log. The follower repeats this loop:
  *
  * <ol>
  *   <li>It fetches from its own log end offset ({@link FetchScheduler}).
@@ -30,10 +31,10 @@ import java.util.List;
  *   <li>If the leader reports a divergence instead, it truncates ({@link DivergenceResolver}).
  * </ol>
  *
- * <p>Invariant: a response is applied only if the local log has not changed since the request. Only
- * the response to the one outstanding request counts, and that response is held back while the log
- * is being written. {@link PushedRecordBuffer} explains the exception for records that the leader
- * sends unasked.
+ * <p>Invariant: a fetch response is applied only to the log for which it was requested, without any
+ * other append or truncation in between. Only the response to the one outstanding request counts,
+ * and that response is held back until the follower's previous append is durable. {@link
+ * PushedRecordBuffer} explains the exception for records that the leader sends unasked.
  */
 public final class FollowerCore {
   private final FollowerIdentity who;

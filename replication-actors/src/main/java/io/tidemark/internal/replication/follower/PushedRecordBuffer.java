@@ -11,8 +11,9 @@ import java.util.List;
 
 /**
  * Buffers records that a leader has pushed to a follower, until the follower's disk is free. For
- * internal topics, the leader sends each append without waiting for the next fetch, as an
- * additional response to an earlier fetch. This lowers commit latency.
+ * Tidemark's internal topics, such as those of state machines, the leader sends each append to
+ * in-sync followers without waiting for the next fetch, as an additional response to an earlier
+ * fetch. This lowers commit latency.
  *
  * <p>Invariant: pushed records are accepted only if the follower's log ends in the leader's epoch
  * and has not been truncated since that fetch. The log is then a prefix of the leader's, so any
@@ -113,12 +114,15 @@ final class PushedRecordBuffer {
     return batches.isEmpty() && endOffset < seenEnd;
   }
 
-  /** The leader does not send them now, so asking again at once would only spin. */
+  /**
+   * Forgets that pushed records are missing. The leader has answered a fetch without those records,
+   * so fetching again without a wait would be a busy loop.
+   */
   void forgetMissing() {
     seenEnd = 0;
   }
 
-  /** The highest of these answers, which may arrive in any order. */
+  /** The highest high watermark in the accepted responses, which may arrive in any order. */
   long highWatermark() {
     return highWatermark;
   }

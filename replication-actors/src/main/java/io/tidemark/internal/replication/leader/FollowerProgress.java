@@ -100,7 +100,7 @@ public final class FollowerProgress {
     return endOffset;
   }
 
-  /** The incarnation of its last fetch. */
+  /** The broker epoch in the follower's last fetch, which changes when its broker restarts. */
   public long brokerEpoch() {
     return brokerEpoch;
   }

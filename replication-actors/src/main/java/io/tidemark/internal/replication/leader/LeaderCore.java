@@ -30,9 +30,9 @@ import java.util.Map;
  * and treats each valid fetch as an acknowledgement of the records on that follower's disk. A
  * {@link CommitRule} turns these acknowledgements into the high watermark.
  *
- * <p>Followers receive an append while the leader is still writing it, so that all disks work in
- * parallel. If that write fails, the leader must give up the epoch, because it could otherwise
- * write different records at the same offsets.
+ * <p>Followers that keep up receive an append while the leader is still writing it, so that all
+ * disks work in parallel. If that write fails, the leader must give up the epoch, because it could
+ * otherwise write different records at the same offsets.
  *
  * <p>Invariants: the high watermark never decreases, and never exceeds what is durable on the
  * leader. No request succeeds before the start of the epoch is durably recorded in the log.
@@ -273,7 +273,7 @@ public final class LeaderCore {
     answerDelayed(step);
   }
 
-  /** While it is held, {@link #advance} does not raise the high watermark. */
+  /** Pauses or resumes the high watermark. {@link #advance} does not raise it during a pause. */
   public void holdHighWatermark(boolean holds) {
     highWatermarkPaused = holds;
   }

@@ -11,8 +11,8 @@ import java.util.List;
  * Collects the record batches that reach a leader while its disk is busy, and combines them into
  * one log write of up to 1 MiB (group commit). A batch that exceeds this size is written alone.
  * Offsets and the leader epoch are stamped on a copy, because a sender in the same process may
- * still use its buffer. The copy is skipped for a batch that came from the network and is written
- * alone.
+ * still use its buffer. The copy can be skipped for a batch that came from the network and is
+ * written alone.
  */
 public final class PendingBatches {
   /**
@@ -52,7 +52,7 @@ public final class PendingBatches {
   }
 
   /**
-   * @param received whether nobody else has its bytes
+   * @param received whether the batch came from the network, so that no other code uses its buffer
    */
   public void add(RecordBatch batch, boolean received) {
     waiting.add(new Waiting(batch, received && batch.fillsItsArray()));

@@ -6,15 +6,16 @@ import java.util.Map;
 /**
  * Decides which of a node's lagging replicas fetch now. If hundreds fetched at the same time, their
  * answers would overload the connections and the heap. A few at a time use the disk and the network
- * just as well, and the first replicas are in sync sooner.
+ * just as well, and the first replicas are in sync sooner. A separate instance limits the replicas
+ * that download a backup.
  *
  * <p>Permission to fetch is called a turn. Replicas poll for a turn, and get it in the order in
  * which they first asked. A turn ends after {@link #TURN_NANOS} if others are waiting, so a replica
  * that never catches up does not block the others. A replica that stops polling loses its turn, or
  * its place in the queue, after the timeout {@link #LEASE_NANOS}.
  *
- * <p>All replicas of a node share one object. Callers pass the time of a common monotonic clock.
- * Not thread-safe: for actors, {@code replica.actor.ThreadSafeThrottle} adds the lock.
+ * <p>Each instance is shared by the replicas of a node. Callers pass the time of a common monotonic
+ * clock. Not thread-safe: for actors, {@code replica.actor.ThreadSafeThrottle} adds the lock.
  */
 public class CatchUpScheduler {
   static final long TURN_NANOS = 5_000_000_000L;

@@ -31,7 +31,7 @@ public record ReplicationThrottle(
     TokenBucket moves,
     FetchRetryPacer retries) {
 
-  /** Returns the same limits with another turn for cleaning passes. */
+  /** Returns the same limits with another permit for log compaction. */
   public ReplicationThrottle with(CleanerPermit other) {
     return new ReplicationThrottle(
         toFollowers, fromLeaders, turns, nearTurns, restores, other, moves, retries);

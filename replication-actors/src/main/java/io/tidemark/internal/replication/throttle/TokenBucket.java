@@ -5,8 +5,8 @@ package io.tidemark.internal.replication.throttle;
  * catching up. It allows a burst of one second's worth. Bytes are counted after they are sent, so
  * the balance can be negative; further throttled transfers then wait until it is positive again.
  *
- * <p>All replicas of a node share one object. Callers pass the time of a common monotonic clock.
- * Not thread-safe: for actors, {@code replica.actor.ThreadSafeThrottle} adds the lock.
+ * <p>Each instance is shared by the replicas of a node. Callers pass the time of a common monotonic
+ * clock. Not thread-safe: for actors, {@code replica.actor.ThreadSafeThrottle} adds the lock.
  */
 public class TokenBucket {
   private static final double NANOS_PER_SECOND = 1e9;

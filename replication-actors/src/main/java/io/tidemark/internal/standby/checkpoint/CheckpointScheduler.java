@@ -21,8 +21,8 @@ import java.util.function.Supplier;
  * <p>The last rule has two reasons. A checkpoint contains application data, such as replies to
  * commands and the IDs of entities, which must not stay on disk after compaction has erased it from
  * the log. And the next compaction may remove tombstones that the old checkpoint has not seen,
- * which would make that checkpoint unusable. If it cannot be replaced within 30 seconds, it is
- * deleted.
+ * which would make that checkpoint unusable. If the old checkpoint cannot be replaced within 30
+ * seconds, it is deleted.
  *
  * <p>Invariant: at most one write or deletion runs at a time, so they take effect in order.
  */
