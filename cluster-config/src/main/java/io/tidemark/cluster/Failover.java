@@ -5,8 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Describes one failover, in which the controller quorum fenced a node so that other nodes could
- * take over its sharded entities.
+ * Describes one fast failover, in which a failed node lost its lease and was removed from the Akka cluster, so that other nodes could take over its sharded entities.
  */
 @DoNotInherit
 public interface Failover {

@@ -23,8 +23,7 @@ import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 
 /**
- * The Akka extension that runs a Tidemark node, which consists of a broker and a member of the
- * controller quorum. The actor system must be a member of an Akka cluster, or be about to join one.
+ * The Akka extension that runs a Tidemark node, which acts as a broker and, if it is one of the voters, takes part in the controller quorum. The actor system must be a member of an Akka cluster, or be about to join one.
  * This class is thread-safe.
  *
  * <pre>{@code

@@ -43,8 +43,7 @@ import java.util.function.Function;
  * }</pre>
  *
  * <p>The projection runs as a cluster singleton. It delivers each entity's events in order and at
- * least once, so the handler must be idempotent. If the handler fails, the event is retried and
- * reported in the cluster's status. Later events of the same journal partition wait, while other
+ * least once, so the handler must be idempotent. If the handler fails, the event is reported in the cluster's status, and retried until it succeeds or you {@link #skip} it. Later events of the same journal partition wait, while other
  * partitions continue.
  */
 public final class JournalProjection {

@@ -62,13 +62,12 @@ import java.util.function.Function;
  *         (id, event) -> List.of(new ProducerRecord<>("orders", id, toJson(event))));
  * }</pre>
  *
- * <p>The events are themselves stored in a topic. The nodes share its partitions through the
- * consumer group {@code tidemark-outbox-NAME}, whose offsets never expire. For state machines, the
- * group's name also ends with an at sign and the name of the state machine type's topic. Compaction
+ * <p>The events are themselves stored in a topic, whose partitions the nodes divide among themselves through the
+ * consumer group {@code tidemark-outbox-NAME}, whose offsets never expire. For state machines, the group is {@code tidemark-outbox-NAME@TOPIC}. Compaction
  * keeps all unpublished events, even while the outbox is stopped, so {@code remove} an outbox that
  * you no longer need.
  *
- * <p>If your function throws or a topic cannot accept a record, the event is retried and reported
+ * <p>If the function that turns an event into records throws, or a topic cannot accept a record, the event is retried and reported
  * in the cluster's status until it succeeds or you {@link #skip} it. Later events of the same
  * partition wait, while other partitions continue.
  */

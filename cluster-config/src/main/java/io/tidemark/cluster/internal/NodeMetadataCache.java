@@ -14,8 +14,7 @@ import java.util.UUID;
 
 /**
  * Holds a node's latest committed cluster metadata and the address of the active controller, so
- * that any thread can read them without asking an actor. It notifies each {@link NodeObserver} of
- * changes. This class is thread-safe.
+ * that any thread can read them without asking an actor. It also tells registered listeners ({@link NodeObserver}) about new metadata and crashed peers. This class is thread-safe.
  */
 public final class NodeMetadataCache {
   /**
@@ -28,7 +27,7 @@ public final class NodeMetadataCache {
   private final UUID incarnation;
   private final List<NodeObserver> observers = new ArrayList<>();
 
-  /** The shard coordinator reads it when it runs here. */
+  /** The latest committed metadata, which is read without a lock. */
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
   private volatile String controllerAddress;

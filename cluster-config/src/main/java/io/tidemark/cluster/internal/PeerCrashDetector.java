@@ -34,7 +34,7 @@ public final class PeerCrashDetector {
 
   private static final long FIRST_RETRY_NANOS = 1_000_000;
 
-  /** Where the process of one incarnation of a broker listens. */
+  /** The port to watch for one run of a broker's process, which {@code incarnation} identifies. */
   public record Peer(UUID incarnation, String host, int port) {}
 
   private static final class Link {

@@ -75,7 +75,7 @@ public final class MigrationRunner {
   private final ConcurrentWriterDetector writerDetector;
   private final boolean hadOnlyCopies;
 
-  /** The entities that the target may have, and those that the source's own query has listed. */
+  /** The persistence IDs to verify, including those found only in the target. */
   private final Set<String> known = ConcurrentHashMap.newKeySet();
 
   private final Map<String, Equal> verified = new ConcurrentHashMap<>();

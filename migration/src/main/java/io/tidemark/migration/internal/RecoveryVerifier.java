@@ -19,8 +19,7 @@ import scala.Option;
  * Verifies during a journal migration that an entity has the same events, snapshot and durable
  * state in the source and the target.
  *
- * <p>The copy reads the storage directly, so comparing only what it has read would not reveal data
- * that it has overlooked. This class therefore also loads the entity through each journal's own
+ * <p>Where it can, the migration reads tables and topics directly. Comparing the journals only in that same way would not reveal data that this direct access overlooks. This class therefore also loads the entity through each journal's own
  * Akka Persistence plugins, as a real recovery would, and compares counts and checksums.
  */
 record RecoveryVerifier(
@@ -39,7 +38,7 @@ record RecoveryVerifier(
     static final Proven NOTHING = new Proven(0, 0, 0, 0);
   }
 
-  /** Checks the events of a version, from the last one that an earlier round has proven. */
+  /** Verifies an entity's events up to the fingerprint's highest sequence number, skipping those that were verified earlier and have not changed. */
   Proven events(String id, EntityFingerprint version, Proven earlier) {
     long to = version.highest();
     long deletedTo = source.deletedTo(id, to);

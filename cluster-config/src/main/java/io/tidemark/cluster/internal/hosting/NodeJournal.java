@@ -45,8 +45,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Gives a node access to one replicated journal, the topic in which Akka Persistence entities store
- * their events, snapshots and durable state.
+ * Gives a node access to one replicated journal, the topic in which Akka Persistence entities store their events, snapshots and durable state. The persistence plugins go through this class, so that they need not know which nodes hold an entity's partition.
  *
  * <p>It sends writes, such as appends and deletions, to the partition leaders, reads records from a
  * local replica where possible, and limits the memory of concurrent reads. {@link #host} also
@@ -62,7 +61,7 @@ public final class NodeJournal implements JournalPartitions {
    */
   private static final int PAGE_BYTES = 256 << 10;
 
-  /** Projections have a day to read a deleted event, and a purge takes a week at most. */
+  /** Gives projections a day to read a deleted event, and makes erased data due for compaction after a week. */
   private static final Map<String, String> CONFIGS =
       Map.of(
           TopicConfig.MIN_COMPACTION_LAG, "" + Duration.ofDays(1).toMillis(),

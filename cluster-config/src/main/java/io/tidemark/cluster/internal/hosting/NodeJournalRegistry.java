@@ -40,7 +40,7 @@ public final class NodeJournalRegistry implements NodeObserver {
   private final Set<String> hosted = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param registered before it, the metadata may lack a topic although it exists
+   * @param registered completes when the controller has accepted this node. Until then, the node's metadata may lack a topic that exists
    */
   public NodeJournalRegistry(
       ActorSystem<?> system,
@@ -55,7 +55,7 @@ public final class NodeJournalRegistry implements NodeObserver {
     this.registered = registered;
   }
 
-  /** Its calls fail if the topic has another number of partitions. */
+  /** Returns the access to a journal, whose requests fail if the existing topic has a different number of partitions. */
   public NodeJournal of(JournalTopic journal) {
     return journals.computeIfAbsent(
         journal, it -> new NodeJournal(it, system, settings, broker, standbys, () -> host(it)));

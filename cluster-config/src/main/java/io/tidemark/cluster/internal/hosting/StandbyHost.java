@@ -210,7 +210,7 @@ public final class StandbyHost implements NodeObserver {
     standbySet.reported(status, System.nanoTime());
   }
 
-  /** Whether the states have loaded what their logs had at this node's start. */
+  /** Returns whether the standbys have applied the records that their logs had when this node started. */
   public synchronized boolean haveLoaded() {
     return firstLoad.isDone(standbySet.image(), hosted.keySet(), System.nanoTime());
   }

@@ -31,7 +31,7 @@ import java.util.function.Function;
 import scala.Option;
 
 /**
- * Prevents nodes of different Tidemark clusters, such as production and a clone of its disks, from
+ * Prevents nodes of different Tidemark clusters, such as production and staging, from
  * joining the same Akka cluster.
  *
  * <p>Akka's own join check compares only configuration. This class therefore replaces the mailbox

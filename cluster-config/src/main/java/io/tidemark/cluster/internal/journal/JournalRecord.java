@@ -36,8 +36,8 @@ public sealed interface JournalRecord {
    * Stands for {@link Events} or a {@link State} that one record cannot take. See {@code
    * LargeValueStore}.
    *
-   * @param firstPart an offset, as is the next one
-   * @param tags all that the value has, each once
+   * @param firstPart the offset of the value's first chunk
+   * @param tags the distinct tags of the events or the state
    */
   record LargeValueCommit(long firstPart, long lastPart, boolean migrated, List<String> tags)
       implements JournalRecord {}

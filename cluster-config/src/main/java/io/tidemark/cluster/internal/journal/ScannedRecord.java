@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  */
 public record ScannedRecord(
     StreamId id, long offset, int epoch, StreamLinkHeader link, Status status, ByteBuffer value) {
-  /** The header of a tombstone with the value for its readers. */
+  /** The header in which the tombstone of a purged durable state describes the deletion to queries. */
   private static final String PURGE_NOTE = "tidemark.purged";
 
   public static final ByteBuffer NO_VALUE = ByteBuffer.allocate(0);
@@ -40,7 +40,7 @@ public record ScannedRecord(
     REPLACED
   }
 
-  /** Makes the tombstone of a state a deletion for its readers. */
+  /** Returns the tombstone header that makes queries report a purged durable state as deleted. */
   public static Header purgeNote(long revision, long timestamp, String tag) {
     String noted = tag.length() > MAX_NOTED_TAG_CHARS ? "" : tag;
     return new Header(

@@ -73,7 +73,7 @@ import org.slf4j.Logger;
 
 /**
  * The Akka extension that starts a Tidemark node in an actor system. It validates the settings,
- * opens the storage and the ports, starts the broker and the member of the controller quorum, and
+ * opens the storage and the ports, starts the broker and the actor that replicates the controller quorum's metadata, and
  * passes new metadata to the parts that depend on it.
  *
  * <p>Applications use it through {@code Tidemark}, while Tidemark's own modules use it directly.
@@ -261,7 +261,7 @@ public final class Node implements Extension {
     return broker;
   }
 
-  /** The replicated states that this node hosts, and its clients of them. */
+  /** Returns the component that runs this node's state machine types and replicated journals. */
   public StandbyHost standbys() {
     return standbys;
   }
@@ -326,7 +326,7 @@ public final class Node implements Extension {
     return !others.isEmpty() && others.stream().noneMatch(settings.voters()::contains);
   }
 
-  /** How many voters run with the directory that has their vote. */
+  /** Returns how many voters are unfenced and still have the storage directory with which they became voters. */
   public long availableVoters() {
     return metadataCache.availableVoters();
   }
@@ -408,7 +408,7 @@ public final class Node implements Extension {
     return hostAndPort.equals(metadataCache.controllerAddress());
   }
 
-  /** The module {@code entities} writes it. */
+  /** Returns the history of entity failovers, which the module {@code entities} fills. */
   public FailoverHistory failovers() {
     return failovers;
   }

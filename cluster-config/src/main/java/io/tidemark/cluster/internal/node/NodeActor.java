@@ -23,8 +23,7 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * The parent of a node's broker actor and of its member of the controller quorum. A failure of the
- * broker fails the whole node, whereas the quorum member is first restarted with a backoff.
+ * Supervises a node's two main actors: the broker, and the quorum member, which replicates the cluster metadata and may become the active controller. A failure of the broker shuts the whole node down. The quorum member is restarted with a backoff, and shuts the node down only if it keeps failing or this release does not support the cluster's data formats.
  */
 final class NodeActor extends AbstractBehavior<NodeActor.Command> {
 

@@ -23,8 +23,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Opens the object store that a node uses for backups and tiered storage.
  *
- * <p>It wraps the store with checks that all nodes see the same store, and that a second cluster
- * started from copies of the disks cannot write to the store. It also reports a failure if {@code
+ * <p>It wraps the store with two checks. One detects nodes that do not share the same store, as when a network directory is not mounted. The other guards against writes from a second cluster that was started from copies of the disks. This class also reports a failure in the cluster's status if {@code
  * tidemark.backup.url} is set on this node but not on the active controller, or the other way
  * round, because backups would then be incomplete or missing.
  */
@@ -46,7 +45,7 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
   private final FencedObjectStore fenced;
   private final NodeObjectStore archive;
 
-  /** The term in which the store has got this node's retention. */
+  /** The term of the store's fencing token when this node last wrote its backup retention to the store. */
   private volatile long announcedIn;
 
   private volatile boolean differed;

@@ -23,7 +23,7 @@ import java.util.function.BiConsumer;
 /**
  * Performs the broker actor's file operations on replica logs: repairing damaged ranges, reading
  * batches for another replica's repair, and deleting logs or quarantining them (setting their files
- * aside). These run on a blocking dispatcher, so that a slow disk does not delay the broker's
+ * aside). These operations run on a blocking dispatcher, so that a slow disk does not delay the broker's
  * heartbeats.
  */
 public final class ReplicaFiles implements LogFileOperations {

@@ -12,8 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Keeps a node from reporting ready if its object store lacks the records that tiered storage has
- * removed from the local disk. A rolling deployment with a wrong {@code tidemark.backup.url} then
+ * Keeps a node from reporting ready if tiered storage has moved old records off the local disk, but the configured object store has none of them. A rolling deployment with a wrong {@code tidemark.backup.url} then
  * stops at the first node. A store that is merely unreachable passes the check. This class is
  * thread-safe.
  */

@@ -20,8 +20,7 @@ import scala.jdk.javaapi.CollectionConverters;
  *
  * <p>Akka offers no way to wrap such a mailbox, so Tidemark's dispatcher ({@code
  * LeaseCheckingDispatcher}) calls this class to suspend these actors while the node has no lease.
- * If neither an entity's mailbox nor its dispatcher checks the lease, nothing could stop it in
- * time, and its shard or singleton is suspended permanently.
+ * If neither an entity's mailbox nor its dispatcher checks the lease, nothing could pause the entity in time. This class then suspends its shard or singleton permanently, and logs how to correct the settings.
  */
 final class CustomMailboxGuard {
   private static final Logger LOG = EscapingLogger.of(CustomMailboxGuard.class);
@@ -35,7 +34,7 @@ final class CustomMailboxGuard {
   /** The actors whose mailbox checks the lease. */
   private final Set<ActorRef> wrapped = ConcurrentHashMap.newKeySet();
 
-  /** Stays false with the journal alone, which replaces no mailboxes and needs no lease. */
+  /** Stays false if the application uses the replicated journal without fast failover. */
   private volatile boolean active;
 
   void mailboxCreated(ActorRef owner) {

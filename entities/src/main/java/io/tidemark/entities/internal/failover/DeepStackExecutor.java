@@ -35,7 +35,7 @@ public final class DeepStackExecutor extends ExecutorServiceConfigurator {
         new ThreadPoolExecutorConfigurator(config.getConfig("thread-pool-executor"), prerequisites);
   }
 
-  /** Returns whether an entity, or something that it has started, makes this call. */
+  /** Returns whether the current thread belongs to this executor, and thus runs an entity or something that an entity has started. */
   static boolean isCurrentThread() {
     return Thread.currentThread() instanceof EntityThread;
   }

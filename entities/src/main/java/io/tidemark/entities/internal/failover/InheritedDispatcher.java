@@ -14,12 +14,11 @@ import com.typesafe.config.ConfigValueFactory;
  *
  * <p>Entities need such stacks because Akka unstashes commands recursively (see {@link
  * DeepStackExecutor}). Shards and singleton managers are configured to run on these threads. When
- * Akka looks up the default dispatcher from one of them, this class returns the entities'
+ * Akka looks up the default dispatcher from such a thread, this class returns the entities'
  * dispatcher; all other callers get ordinary threads.
  *
  * <p>This also identifies the streams that an entity starts with the system's materializer, which
- * are not its children. {@link InheritedMailbox.ForStreams} recognizes them by their dispatcher,
- * and pauses them together with the entity during a failover.
+ * are not its children. With fast failover, their mailbox ({@link InheritedMailbox.ForStreams}) recognizes them by their dispatcher, and pauses them together with the entity while the node has no lease.
  */
 public final class InheritedDispatcher extends MessageDispatcherConfigurator
     implements CustomDispatchers.Owner {

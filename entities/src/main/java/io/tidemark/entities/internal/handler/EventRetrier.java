@@ -15,14 +15,12 @@ import org.slf4j.Logger;
 
 /**
  * Passes the events of one partition to the handler of a projection or an outbox, and retries each
- * event until the handler succeeds, an operator skips the event, or its entity is purged.
+ * event until the handler succeeds, an operator skips the event, or its entity is purged (completely erased).
  *
  * <p>Dropping a failing event would silently corrupt a read model, so the partition waits, and the
- * cluster's status shows the command that skips the event. Entities and state machines store events
- * and skips differently, which {@link Event} hides.
+ * cluster's status shows the shell command with which an operator can skip the event. The interface {@link Event} hides whether the event belongs to an entity or a state machine.
  *
- * <p>Invariant: at most one invocation of the handler runs for an event. An invocation that exceeds
- * its time limit is reported and awaited, but not repeated.
+ * <p>Invariant: attempts for the same event never overlap. An invocation of the handler that exceeds its time limit is reported as a failure, but is not repeated while it is still running.
  */
 public final class EventRetrier {
   private static final Logger LOG = EscapingLogger.of(EventRetrier.class);

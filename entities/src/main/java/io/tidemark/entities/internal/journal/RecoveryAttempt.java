@@ -17,10 +17,9 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  *
  * <p>Akka loads the snapshot and the events separately, and does not check that they fit together.
- * If events were deleted in favour of a snapshot that the actor has missed, this class fails the
+ * If the actor has not loaded a snapshot, for example because the load failed, and the events that this snapshot covers are already deleted, this class fails the
  * recovery instead of letting it produce a wrong state. It also discards the rest of a replay after
- * the actor has restarted, and lets the replay reuse the highest sequence number found during the
- * snapshot lookup.
+ * the actor has restarted, and lets the replay reuse the highest sequence number from a snapshot lookup that found no snapshots.
  */
 final class RecoveryAttempt {
   record Lend(RecoveryAttempt attempt) implements NoSerializationVerificationNeeded {}

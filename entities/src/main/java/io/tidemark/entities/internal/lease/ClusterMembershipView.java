@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
  * input for failover decisions, and contains no Akka types so that those decisions can be tested
  * without a cluster. Members are identified by the UID of their actor system.
  *
- * @param up whether this node is a member that has finished joining
+ * @param up whether this node's member status is {@code Up}
  * @param unreachable which member cannot reach which other member, according to the failure
  *     detectors of all members, including this node
  * @param plain the membership status, by UID, of each member that runs without fast failover

@@ -32,8 +32,7 @@ import java.util.function.Predicate;
  * own revocation shuts down.
  *
  * <p>Invariant: a member is removed only when its lease has ended permanently, or when it never had
- * one, so its entities have stopped before they start elsewhere. There are two exceptions: the side
- * with most Akka members survives while the quorum is unavailable ({@link KeepMajorityFallback}),
+ * one, so its entities have stopped before they start elsewhere. There are two exceptions: while the quorum is unavailable, the larger side of a network partition may remove the smaller side ({@link KeepMajorityFallback}),
  * and the application's downing provider decides while some members lack fast failover (see {@link
  * DowningRuleSelector}).
  */

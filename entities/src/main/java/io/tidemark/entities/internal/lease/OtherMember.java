@@ -8,7 +8,7 @@ package io.tidemark.entities.internal.lease;
  * @param uid the UID of the member's actor system. It is also the lower 64 bits of the UUID under
  *     which that process registers with the controller, which links the Akka member to its broker
  * @param reachable whether it is not down, and no member reports it as unreachable
- * @param up whether it has finished joining
+ * @param up whether its member status is {@code Up}
  * @param older whether it joined before this node
  */
 public record OtherMember(String address, long uid, boolean reachable, boolean up, boolean older) {}

@@ -179,7 +179,7 @@ public final class JournalSources {
                     }));
   }
 
-  /** The entity's records after a head. Fails at a purge. */
+  /** Follows the entity's records that are newer than {@code head}, and fails if the entity is purged. */
   private Source<ScannedRecord, NotUsed> after(LogPosition end, StreamId id, StreamHead head) {
     Function<ScanResult, CompletionStage<ScannedRecord>> unlessPurged =
         found -> {

@@ -27,7 +27,7 @@ final class QueryCursor {
   LogPosition taken;
   LogPosition read;
 
-  /** The offset after the last step that the query has got. */
+  /** The offset after the last record or progress notice that the query has taken. */
   long reported;
 
   /** The partition's end offset when the query started, or -1 until it is known. */

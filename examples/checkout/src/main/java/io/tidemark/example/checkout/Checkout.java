@@ -11,7 +11,7 @@ import io.tidemark.serialization.Serializer;
 import java.util.List;
 
 /**
- * Starts the three state machine types on a node, together with an outbox that publishes each
+ * Starts the checkout example's state machine types (orders, stock and wallets) on a node, together with an outbox that publishes each
  * order's outcome to a topic. Call {@link #start} on every node.
  */
 record Checkout(

@@ -11,7 +11,7 @@ import org.pcollections.PVector;
 import org.pcollections.TreePVector;
 
 /**
- * A state machine that adds a line to its statement for each step of a transfer. It is deliberately
+ * A bank account as a state machine, which adds a line to its statement whenever a transfer is sent, received or confirmed, and whenever one of its timers fires. It is deliberately
  * not idempotent, so a command, message or timer that runs twice shows up as a duplicate line.
  */
 record Account(long balance, PVector<String> lines) {

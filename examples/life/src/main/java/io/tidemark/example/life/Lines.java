@@ -1,8 +1,7 @@
 package io.tidemark.example.life;
 
 /**
- * Formats the lines that the accounts, the projection and the outbox write. The third release
- * replaces this class with a faulty version, to make their handlers fail.
+ * Formats the text lines that the sample bank's accounts, projection and outbox write. It is a separate class so that the test can simulate a bad deployment by replacing it with a version that makes their handlers fail.
  */
 final class Lines {
   private Lines() {}

@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The running totals of the customers in one partition. They depend only on the partition's
+ * The sum of each customer's orders so far, for one partition of the orders topic. The sums depend only on the partition's
  * records, so any node can rebuild them by reading the log.
  */
 final class Totals {

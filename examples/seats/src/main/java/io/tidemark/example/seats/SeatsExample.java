@@ -20,7 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/** Customers compete for seats on three nodes, and the leader is killed before they pay. */
+/** Runs the seat reservation example, in which customers compete for the same seats through three nodes. It kills the state machine's leader before they pay, to show that reservations and their expiry timers survive a failover. */
 public final class SeatsExample {
   private static final int SEATS = 10;
   private static final MachineType<?, Show.Seats> SHOW = Show.type(Duration.ofSeconds(5));

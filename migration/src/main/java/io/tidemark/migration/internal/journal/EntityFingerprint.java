@@ -13,8 +13,7 @@ import java.util.Optional;
  * @param events the number of undeleted events, or {@link #UNKNOWN}
  * @param hash a hash of other signs of change, such as the database's row versions
  * @param marks a hash of the sequence numbers and timestamps of the latest snapshot and the durable
- *     state. It lets the migration notice that it has read a newer snapshot or state, whose later
- *     deletion would leave the fingerprint unchanged. It is {@link #UNKNOWN} for journals in which
+ *     state. A snapshot could be saved after the fingerprint was taken, be copied, and then be deleted from the source, so that the next fingerprint shows no change. The migration detects this by comparing what it has read with this hash. It is {@link #UNKNOWN} for journals in which
  *     every deletion yields a new fingerprint
  */
 public record EntityFingerprint(long highest, long events, long hash, long marks) {

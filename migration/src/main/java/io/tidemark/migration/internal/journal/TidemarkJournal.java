@@ -203,12 +203,12 @@ public final class TidemarkJournal implements StoredJournal {
     return !completionMarkers.isEmpty();
   }
 
-  /** Returns whether it was closed at the last {@link #versions}. */
+  /** Returns whether a migration had closed this journal to writes at the last call of {@link #versions}. */
   public boolean wasClosed() {
     return closedAt.values().stream().anyMatch(it -> it >= 0);
   }
 
-  /** Returns whether a later migration had closed it at the last {@link #versions}. */
+  /** Returns whether this migration had finished, and a later one had then closed this journal to writes, as of the last call of {@link #versions}. */
   public boolean wasLeftAfterFinish() {
     return closedAt.entrySet().stream()
         .anyMatch(it -> completionMarkers.movedAllBefore(it.getKey(), it.getValue()));

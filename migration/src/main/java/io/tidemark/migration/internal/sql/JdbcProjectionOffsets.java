@@ -15,8 +15,7 @@ import java.util.stream.Stream;
  * A journal migration must wait for that, because the old offsets mean nothing in the new journal.
  *
  * <p>It compares each stored offset with the last offset of the projection's tag. The offset store
- * does not record the tag, but by convention it is the projection's key. For other keys, the check
- * conservatively covers every tag to which the offset could belong.
+ * does not record the tag, but by convention it is the projection's key. If the key does not look like a tag, the projection must have reached the end of every tag on the event at its offset, or of all tags if there is no such event.
  */
 record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable states) {
   private record Stored(String name, String key, long offset) {}

@@ -49,7 +49,7 @@ final class OffsetRangeIndex {
     }
   }
 
-  /** No entry is ever removed, so a term keeps its key. */
+  /** Chooses the map entry for a tag or entity type. The choice is stable, because entries are never removed. */
   private long keyOf(IndexKey term) {
     long own = term.indexKey();
     return terms.size() < MAX_TERMS || terms.containsKey(own)

@@ -48,7 +48,7 @@ public final class EntityIncarnation {
   }
 
   /**
-   * The head to replay from. A write that has failed before this call is in it, or is never stored.
+   * Looks up where the entity's stored events end. A write that has failed before this call is either included or never stored.
    *
    * @param snapshot the sequence number that the actor already has; 0 for none
    * @param known the heads, if this recovery has already read them after all of this node's writes
@@ -83,9 +83,9 @@ public final class EntityIncarnation {
   }
 
   /**
-   * Uses up an inclusive range of numbers.
+   * Stores a batch of writes, to which Akka has given an inclusive range of sequence numbers.
    *
-   * @param entries the writes in it that were not rejected; possibly none
+   * @param entries the writes of the batch that were not rejected; possibly none
    */
   public CompletionStage<Void> write(EventStore store, long from, long to, List<Entry> entries) {
     stored = from == last + 1 ? stored : from - 1;

@@ -42,7 +42,7 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
 
   public static final int MAX_ID_CHARS = 1_000;
 
-  /** How often a read starts again when the cleaner or another writer has overtaken it. */
+  /** How often an operation is attempted when compaction or another writer interferes with it. */
   private static final int ATTEMPTS = 5;
 
   public EntityStream {

@@ -45,7 +45,7 @@ public final class EventStore {
   }
 
   /**
-   * The same for events that another journal had first. Without any, it only raises the number.
+   * Encodes events that a journal migration copies. Without events, the record only raises the entity's highest sequence number.
    *
    * @param origin a negative number that stands for that journal
    */
@@ -103,7 +103,7 @@ public final class EventStore {
   }
 
   /**
-   * @param since that of the {@link EntityIncarnation} that asks for it
+   * @param since the requesting actor's {@link EntityIncarnation#since}, so that the deletion fails if the entity was purged meanwhile
    */
   public CompletionStage<Void> delete(String persistenceId, long toSequenceNr, long since) {
     return stream(persistenceId)

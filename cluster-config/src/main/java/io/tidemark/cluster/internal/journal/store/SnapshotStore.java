@@ -64,7 +64,7 @@ public final class SnapshotStore {
   }
 
   /**
-   * @param since that of the {@link EntityIncarnation} whose state it is
+   * @param since the saving actor's {@link EntityIncarnation#since}, so that the save fails if the entity was purged meanwhile
    */
   public CompletionStage<Void> save(String persistenceId, Snapshot snapshot, long since) {
     FieldWriter out = new FieldWriter();

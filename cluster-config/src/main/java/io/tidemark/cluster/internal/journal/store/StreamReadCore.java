@@ -95,9 +95,8 @@ public final class StreamReadCore {
     read.hasAskedAll = read.attempts >= order.size();
     read.lastError = ErrorCode.REQUEST_TIMED_OUT;
     // The replica keeps the read queued until shortly after its next turn to be asked. If that
-    // request
-    // does not come, another replica has answered. A read that starts just before the deadline
-    // would end too late.
+    // request does not come, another replica has answered. A read that starts just before the
+    // deadline would end too late.
     long maxWait =
         Math.min((order.size() + 1) * attemptNanos, call.deadline() - now - attemptNanos);
     var request = new ReadStreamRequest(id, read.walk, (int) (Math.max(0, maxWait) / 1_000_000));

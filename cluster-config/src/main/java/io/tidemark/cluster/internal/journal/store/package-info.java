@@ -1,5 +1,5 @@
 /**
- * Implements the caller's side of the replicated journal. The module {@code entities} wraps these
+ * Implements the part of the replicated journal that runs on an entity's own node. The module {@code entities} wraps these
  * classes in Akka Persistence plugins, and the parent package defines the terms.
  *
  * <p>Start at {@code EventStore}. Like {@code SnapshotStore} and {@code StateStore}, it turns
