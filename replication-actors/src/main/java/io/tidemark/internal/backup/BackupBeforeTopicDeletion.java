@@ -29,7 +29,9 @@ import java.util.function.Supplier;
  * finally delete. If that makes no progress, the deletion is refused.
  *
  * <p>Invariant: a topic that this cluster currently backs up is deleted only when a complete backup
- * has the records up to the last stable offsets that its leaders first reported.
+ * has the records up to the last stable offsets that its leaders reported when the deletion was
+ * first requested. An operator can skip the backup by first setting the topic's {@code
+ * retention-bytes} to 0.
  */
 final class BackupBeforeTopicDeletion {
   private static final int TIMEOUTS_AFTER_FAILURE = 5;

@@ -32,13 +32,13 @@ import java.util.function.Supplier;
 
 /**
  * Coordinates all backup work on the active controller. It drives the periodic backups, and handles
- * operators' requests to take, list, verify or restore backups. These tasks take long, so a client
- * polls by repeating its request with the same ID, and gets the progress so far.
+ * operators' requests to take, list, verify or restore backups. These tasks can take a long time,
+ * so a client polls by repeating its request with the same ID, and gets the progress so far.
  *
  * <p>Each new controller creates a new instance. All I/O goes through the {@link BackupPort}
- * interface, so the class also runs in the deterministic simulator. It is not thread-safe. Call
- * {@link #step}, which starts the work that is due, after each input and callback, and every 100 ms
- * unless it is idle.
+ * interface, so the class also runs in the deterministic simulator. It is not thread-safe. The
+ * caller must invoke {@link #step}, which starts the work that is due, after each request, response
+ * and callback, and also every 100 ms unless {@link #isIdle} returns true.
  */
 public final class BackupCore {
 

@@ -12,13 +12,14 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Keeps an unexpected exception in {@link BackupCore}, the controller's backup coordinator, from
- * stopping backups permanently. It discards the failed instance and creates a new one after two
- * seconds. The new instance continues from the metadata and the object store, as it would after a
- * controller failover.
+ * Keeps an unexpected exception in {@link BackupCore}, which runs the active controller's backups
+ * and restores, from stopping backups permanently. It discards the failed instance and creates a
+ * new one after two seconds. The new instance continues from the metadata and the object store, as
+ * it would after a controller failover.
  *
  * <p>Invariant: callbacks and responses meant for a discarded instance never reach its replacement.
- * Each instance has a run number for this purpose.
+ * For this purpose, the instances are numbered, and each callback and request ID carries that run
+ * number.
  */
 public final class BackupCoreSupervisor {
   private static final long PAUSE_MS = 2_000;

@@ -22,10 +22,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Verifies, at an operator's request, that all backups in an object store are intact. It first
- * checks that the stored objects cover every offset range in each backup's manifest (its list of
- * partitions and offsets), and then reads those objects to detect corruption. The work is split
- * into short blocking steps so that progress can be reported. Use it from one thread at a time.
+ * Verifies, at an operator's request, that all complete backups in an object store are intact. It
+ * stops early after finding 100 problems. The class first checks that the stored objects cover
+ * every offset range in each backup's manifest (its list of partitions and offsets), and then reads
+ * those objects to detect corruption. The work is split into short blocking steps so that progress
+ * can be reported. Use it from one thread at a time.
  */
 final class BackupVerification {
 
@@ -132,7 +133,10 @@ final class BackupVerification {
     }
   }
 
-  /** A store that does not work ends the check. A damaged or missing object is its result. */
+  /**
+   * Runs a read, and records a corrupt or missing object as a finding. Any other failure of the
+   * store aborts the verification.
+   */
   private void recordingLosses(Runnable read) {
     try {
       read.run();

@@ -14,9 +14,9 @@ import java.util.stream.Stream;
  * Reads and writes the marker objects in the backup store that limit which old backups a cluster's
  * controller may delete.
  *
- * <p>Another cluster that is restoring a backup leaves a pin, so that the backup does not expire
- * halfway through. And each node stores its configured retention, of which the longest applies, so
- * that a mistyped setting on one node deletes nothing.
+ * <p>Another cluster that is restoring a backup writes a marker called a pin, so that the backup
+ * does not expire halfway through. And each node stores its configured retention, of which the
+ * longest applies, so that a mistyped setting on one node deletes nothing.
  */
 public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
   private static final Pattern PIN = Pattern.compile(".*_(\\d{1,18})_(\\d{1,18})");
@@ -30,8 +30,8 @@ public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
 
   /**
    * Keeps a backup and all later ones for another cluster's restore. The pin's name contains the
-   * owning cluster's monotonic cluster time, so the owner can tell the pin's age without comparing
-   * wall clocks.
+   * running time of the cluster that owns the backup, so the owner can tell the pin's age without
+   * comparing wall clocks.
    */
   public void pin(UUID reader, Backup backup) {
     StoreOwnership.FencingToken now = new FencingTokenFolder(catalog.store(), cluster).list().top();

@@ -34,7 +34,8 @@ import java.util.function.Supplier;
  * continues at the end of the log that the caller passes in, so an interrupted restore needs no
  * separate record of its progress. The methods block, and must be called from one thread at a time.
  *
- * <p>Invariant: all replicas receive the same batches, except for differences caused by compaction.
+ * <p>Invariant: all replicas receive the same batches. The exception is a compacted topic, of which
+ * replicas may download versions that were compacted at different times.
  */
 public final class BackupLogReader {
 
@@ -146,7 +147,10 @@ public final class BackupLogReader {
     return ArchivedObject.open(folder, name).trailer().state().startOffset();
   }
 
-  /** The objects that the log does not get. It reads them from its own cluster's store later. */
+  /**
+   * Returns the objects of a topic with tiered storage that are not downloaded. The replica later
+   * reads their records from the restored cluster's own store.
+   */
   public List<ObjectName> remote() {
     return withObjects(() -> remote);
   }

@@ -28,7 +28,8 @@ import java.util.stream.Collectors;
  * of each other, so a restore needs this manifest to know where each log must end for the result to
  * be consistent.
  *
- * @param partitions the offset ranges of all partitions, except those that were being restored
+ * @param partitions the offset ranges of all partitions, except those that were being restored and
+ *     those of topics that could not be backed up
  * @param older the partitions that were unavailable, each with the time of the earlier backup from
  *     which its range was taken
  */

@@ -14,11 +14,12 @@ import java.util.function.Supplier;
  * original's backups. A cluster that is started from copied disks has the same cluster ID, and
  * would therefore use the same folder in the store.
  *
- * <p>Changes to that folder are allowed only while the metadata lists this process as a permitted
- * writer, and the newest fencing token in the store ({@link FencingTokenFolder}) was written by
- * this cluster. A fencing token is a numbered marker object that the folder's current owner writes
- * periodically. Permissions and tokens name a random ID that a process draws at each start, which
- * is how they tell a clone from the original. Reads are always allowed.
+ * <p>The folder's owner periodically writes a fencing token, which is a numbered marker object
+ * ({@link FencingTokenFolder}). A node may change the backups only while the cluster's metadata
+ * lists the node's process as a permitted writer, and the newest token was written by this cluster.
+ * A successful check of the token is valid for one second. The list and the tokens identify a
+ * process by a random ID that it generates at each start, so a clone cannot pass as the original.
+ * Reads are always allowed.
  */
 public final class FencedObjectStore implements ObjectStore {
   public static final String FENCED =

@@ -15,10 +15,10 @@ import java.util.regex.Pattern;
  * may write to a backup folder. This is needed because a cluster started from copied disks has the
  * same ID, and thus the same folder, as its original.
  *
- * <p>The owner periodically writes fencing tokens with increasing numbers, and the highest token
- * identifies the current owner. Other clusters leave notes beside the tokens: a claim asks the
- * owner to prove that it still runs, and a rival note gives the address of a cluster that has been
- * locked out. The owner deletes the notes after reading them.
+ * <p>The owner periodically writes a fencing token, which is an object with an increasing number in
+ * its name, and the highest token identifies the current owner. Other clusters leave notes beside
+ * the tokens: a claim asks the owner to prove that it still runs, and a rival note gives the
+ * address of a cluster that has been locked out. The owner deletes the notes after reading them.
  */
 public record FencingTokenFolder(ObjectStore store, UUID cluster) {
   private static final Pattern TOKEN_NAME = Pattern.compile(".*/(\\d{18})-(\\p{XDigit}{16})");

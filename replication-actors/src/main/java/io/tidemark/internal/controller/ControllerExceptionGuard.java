@@ -29,7 +29,7 @@ final class ControllerExceptionGuard {
     }
   }
 
-  /** For a step that nobody has requested. */
+  /** Guards the controller's periodic work, for which no requester awaits a response. */
   static void attempt(MetadataBatchBuilder changes, List<ControllerEffect> effects, Runnable step) {
     answer(
         changes,

@@ -9,11 +9,13 @@ import java.util.Map;
  * The timeouts, limits and topic defaults that a node uses while it is the active controller.
  *
  * @param sessionTimeout a broker without a heartbeat for this long is fenced. A shorter time
- *     detects dead brokers sooner, a longer time tolerates longer pauses. A wrong decision costs a
- *     change of leader, but never data
+ *     detects dead brokers sooner, a longer time tolerates longer pauses. Fencing a live broker by
+ *     mistake causes a failover, but loses no committed records unless a topic allows unclean
+ *     elections
  * @param maxPendingReplies maximum number of requests that wait for their records to be committed
  * @param leaderBalanceInterval how often leaderships return to the preferred leaders
  * @param topicDefaults settings for new topics that do not specify them, see {@link TopicConfig}
+ * @param healing the delays before failed nodes are replaced and replicas are rebalanced
  * @param raiseFeatureLevelAfter how long all nodes must have supported a higher feature level (the
  *     cluster-wide version of record and message formats) before the controller switches to it
  */

@@ -25,10 +25,11 @@ import java.util.function.Supplier;
 
 /**
  * Makes an in-memory state, such as a set of consumer groups, durable in one partition of an
- * internal topic. An instance runs on the partition's leader for at most one leader epoch. The
- * state and its rules are in a {@link CoordinatorShard}, and all I/O is returned as effects.
+ * internal topic. The leaders of state machine and journal partitions also write through this
+ * class. An instance runs on the partition's leader for at most one leader epoch. The state and its
+ * rules are in a {@link CoordinatorShard}, and all I/O is returned as effects.
  *
- * <p>A new leader does not know which of its predecessors' records are committed. It therefore
+ * <p>A new instance does not know which of its predecessors' records are committed. It therefore
  * writes a record of its own first. Once that record is committed, so are all earlier ones, and the
  * coordinator replays them before it accepts requests. If the outcome of a later write is unknown,
  * the coordinator stops, and its successor learns the outcome by replaying the log.

@@ -33,13 +33,14 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Turns the log reads and writes of one group or transaction {@link Coordinator} into fetch and
- * produce requests, and feeds the results back. The requests go to the partition's leader on the
- * same node, so they cannot be lost.
+ * Turns the log reads and writes of one consumer group or transaction {@link Coordinator}, which
+ * performs no I/O itself, into fetch and produce requests for the partition that stores its state,
+ * and feeds the results back. The requests go to the partition's leader on the same node, so they
+ * cannot be lost.
  *
  * <p>If the coordinator throws or the outcome of a write is unknown, its memory may no longer match
- * its log. This class then stops it, and {@code CoordinatorSet} starts a replacement that replays
- * the log.
+ * its log. This class then stops the coordinator, and {@code CoordinatorSet} starts a replacement
+ * that replays the log.
  */
 final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
 

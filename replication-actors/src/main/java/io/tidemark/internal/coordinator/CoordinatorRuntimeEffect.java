@@ -27,7 +27,10 @@ public sealed interface CoordinatorRuntimeEffect {
   /** Runs work on a thread that may block, and reports its result as the request's answer. */
   record Offload(long requestId, Supplier<Response> work) implements CoordinatorRuntimeEffect {}
 
-  /** Runs work at once. It may report any number of answers, later and from any thread. */
+  /**
+   * Runs work at once on the actor's thread. The work may report any number of answers, later and
+   * from any thread.
+   */
   record Launch(long requestId, Consumer<Consumer<Response>> work)
       implements CoordinatorRuntimeEffect {}
 

@@ -6,8 +6,9 @@ package io.tidemark.internal.coordinator;
  * topic.
  *
  * @param maxPendingReplies maximum number of unanswered requests
- * @param appendBytes maximum size of a record batch that the coordinator writes
- * @param rewriteBytes how much the log may grow before the whole state is written again, so that
+ * @param appendBytes the size at which the coordinator stops adding records to one write. The last
+ *     change that is added may exceed it
+ * @param rewriteBytes the minimum size of the log before the whole state is written again, so that
  *     the older records can be deleted
  * @param retryBackoffMs pause before a batch is repeated that failed because too few replicas were
  *     in sync

@@ -11,7 +11,8 @@ import java.util.function.Consumer;
 
 /**
  * The in-memory state and request handling for one partition of an internal topic, for example all
- * consumer groups whose IDs map to that partition.
+ * consumer groups whose IDs map to that partition. The name comes from Kafka, and has nothing to do
+ * with Akka Cluster Sharding.
  *
  * <p>An implementation does not have to deal with replication. It changes its state immediately and
  * appends a record of the change to its {@code CoordinatorLog}. The enclosing {@code Coordinator}

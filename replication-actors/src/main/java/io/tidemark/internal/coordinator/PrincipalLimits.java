@@ -9,7 +9,8 @@ import java.util.Set;
  * Prevents one principal (an authenticated user) from using up all the consumer groups or
  * transactional IDs that a coordinator can hold. A principal may use half of the capacity that the
  * others leave. For example, with a limit of 10,000 groups, of which others use 2,000, it can
- * create 4,000.
+ * create 4,000. Requests without a principal, such as the application's own, may use all of the
+ * capacity.
  */
 public final class PrincipalLimits {
   private final Map<String, Integer> principals = new HashMap<>();
@@ -50,7 +51,9 @@ public final class PrincipalLimits {
     return countOf(principal) < free;
   }
 
-  /** From 0 to 1, where the first principal is refused. */
+  /**
+   * Returns the usage from 0 to 1. At 1, the principal that uses the most has reached its limit.
+   */
   public double usedRatio(int used, int max) {
     int most = counts.values().stream().reduce(0, Math::max);
     return Math.min(1, (double) (used + most) / max);

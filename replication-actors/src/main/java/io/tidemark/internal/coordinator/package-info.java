@@ -14,9 +14,9 @@
  *   <li>its own package beside {@code group} and {@code transaction}, with a {@code
  *       CoordinatorShard} and a {@code CoordinatorKind};
  *   <li>its requests in the module {@code protocol}: a {@code ForwardedRequest} and a {@code
- *       ReplicaResponse}, each with a line in {@code WireCodec};
+ *       ReplicaResponse}, each registered in {@code WireCodec};
  *   <li>its topic's name in {@code TopicName.INTERNAL};
- *   <li>its line in {@code broker.CoordinatorKinds}.
+ *   <li>an entry in {@code broker.CoordinatorKinds}.
  * </ul>
  */
 package io.tidemark.internal.coordinator;

@@ -20,7 +20,8 @@ import org.pcollections.TreePSet;
 
 /**
  * An immutable view of the cluster's ACLs, which each node uses to authorize clients' requests. As
- * in Kafka, access is granted if some rule allows it and no rule denies it.
+ * in Kafka, access is granted if some rule allows it and no rule denies it. As an exception, a rule
+ * for all topics does not allow writes to the topics of Tidemark's locks and scheduled jobs.
  */
 public final class AclsImage {
   static final AclsImage NONE = new AclsImage(TreePSet.empty(), HashTreePMap.empty());
@@ -76,7 +77,7 @@ public final class AclsImage {
   /**
    * Returns whether a rule allows the access, and none denies it.
    *
-   * @param principal with {@link Acl#USER}
+   * @param principal the user's name, including the prefix {@link Acl#USER}
    */
   public boolean allow(String principal, String host, RequiredPermission access) {
     if (allowExactly(principal, host, access)) {

@@ -19,7 +19,10 @@ import org.pcollections.TreePMap;
  *
  * @param topics the topics of a restore that is not finished yet, each mapped to whether its
  *     replicas are still downloading records
- * @param orders each node's {@code tidemark.restore} settings, until the new cluster is restored
+ * @param orders each node's {@code tidemark.restore} settings, by broker ID, until the new cluster
+ *     is restored
+ * @param origin the cluster from whose backup this cluster was restored, if any
+ * @param writer this cluster's right to write to its folder in the backup store
  */
 public record BackupsImage(
     BackupStatus status,

@@ -7,8 +7,9 @@ import java.util.Set;
 
 /**
  * The cluster's metadata before and after a node has applied some committed records. The node
- * publishes this on its actor system's event stream. The affected partitions are listed, so that
- * subscribers need not scan all partitions after each change.
+ * publishes each change on its actor system's event stream, except one that results from loading a
+ * snapshot. The affected partitions are listed, so that subscribers need not scan all partitions
+ * after each change.
  *
  * @param partitions the partitions that were created, changed or deleted, or whose topic's settings
  *     changed

@@ -40,13 +40,13 @@ import org.pcollections.TreePMap;
  * the others forever.
  *
  * @param nextOffset offset of the next record to apply
- * @param clusterId a random ID that is the same on all nodes: the ID that the first broker to
- *     register had generated for its process; null before that
+ * @param clusterId a random ID that is the same on all nodes; null until the first broker has
+ *     registered
  * @param brokers the brokers by ID
  * @param topicsByName the topics by name
  * @param topicsById the same topics by ID
  * @param partitions the state of each partition
- * @param assignments the partitions with a replica on each broker
+ * @param assignments for each broker ID, the partitions that have a replica on that broker
  * @param preferredLeaders for each broker, the number of partitions that have it as their preferred
  *     leader (first replica)
  * @param nextProducerId the lowest producer ID that has not been reserved yet
@@ -261,7 +261,10 @@ public record MetadataImage(
     return broker != null && broker.incarnation().equals(host.incarnation());
   }
 
-  /** The brokers that may get replicas and votes, whether they run or not. */
+  /**
+   * Returns the brokers that have storage and are not being drained, whether they are running or
+   * not. They may get replicas and become voters.
+   */
   public List<RegisteredBroker> activeBrokers() {
     return brokers.values().stream()
         .filter(it -> nodes.of(it.id()).mode() == NodeState.Mode.ACTIVE)

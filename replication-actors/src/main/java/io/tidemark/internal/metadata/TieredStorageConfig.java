@@ -2,9 +2,10 @@ package io.tidemark.internal.metadata;
 
 /**
  * How much data a topic with tiered storage keeps on the brokers' disks after uploading it to the
- * object store (KIP-405).
+ * object store (KIP-405). Uploaded records are deleted from the disks when they exceed either
+ * limit.
  *
- * @param localBytes the minimum size that each partition keeps locally; −1 keeps everything
- * @param localMs the minimum time for which records stay local; −1 keeps them forever
+ * @param localBytes the size to which each partition's local log is reduced; −1 for no limit
+ * @param localMs the age at which records are deleted locally; −1 for no limit
  */
 public record TieredStorageConfig(long localBytes, long localMs) {}

@@ -18,9 +18,10 @@ import java.util.regex.Pattern;
  * @param uncleanLeaderElection whether a replica that may lack committed records can become leader
  *     when no other is left. This gives availability, but can lose acknowledged records
  * @param maxMessageBytes maximum size of a record batch
- * @param retentionBytes minimum size of the records that each partition keeps; {@link #UNLIMITED}
- *     keeps all
- * @param retentionMs minimum time for which a record is kept; {@link #UNLIMITED} keeps it forever
+ * @param retentionBytes the size of a partition above which its oldest records are deleted; {@link
+ *     #UNLIMITED} for no limit
+ * @param retentionMs the age at which records are deleted, even if the partition is below its size
+ *     limit; {@link #UNLIMITED} for no limit
  * @param compaction the settings for log compaction; null if the topic is not compacted
  * @param tiering the settings for moving old records to the object store; null if the topic does
  *     not use tiered storage
@@ -153,7 +154,10 @@ public record TopicConfig(
         tieringOf(configs, policy));
   }
 
-  /** Kafka's default is −2: as much as the topic keeps. So nothing leaves the disks earlier. */
+  /**
+   * Returns null without tiered storage. Kafka's default local retention, −2, means "as long as the
+   * topic's retention", so it is treated as no separate local limit.
+   */
   private static TieredStorageConfig tieringOf(Map<String, String> configs, String policy) {
     TieredStorageConfig tiering =
         new TieredStorageConfig(

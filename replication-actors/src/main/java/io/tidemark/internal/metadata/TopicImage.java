@@ -12,10 +12,12 @@ import java.util.UUID;
  *
  * @param id a new ID each time a topic with this name is created
  * @param partitions number of partitions; they are numbered from 0
+ * @param replicas the replication factor at the topic's creation, and the factor to which the topic
+ *     grows when nodes are added
  * @param configs the settings that were explicitly set for this topic, as text
  * @param defaults the default values from when the topic was created, which apply to all other
  *     settings
- * @param config the parsed settings
+ * @param config the effective settings, parsed from {@code configs} and {@code defaults}
  */
 public record TopicImage(
     String name,

@@ -4,9 +4,10 @@ import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.record.ProducerIds;
 
 /**
- * Tells a topic's replicas and coordinators how a restore from a backup affects them: whether to
- * download the backup, reject writes or pause retention. It also identifies the producers from
- * before the restore, which must be rejected: those with an ID below {@code fencedBelow}.
+ * Tells a topic's replicas, and the group or transaction coordinators that store their state in the
+ * topic, how a restore from a backup affects them: whether to download the backup, reject writes or
+ * pause retention. It also identifies the producers from before the restore, which must be
+ * rejected: those with an ID below {@code fencedBelow}.
  *
  * @param source the running restore, which names the backup that the replicas must download; null
  *     if they have nothing to download

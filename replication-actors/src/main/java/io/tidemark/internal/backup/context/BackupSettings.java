@@ -6,10 +6,13 @@ package io.tidemark.internal.backup.context;
  *
  * @param enabled whether an object store for backups is configured on this node. A node without one
  *     can still restore a backup
+ * @param intervalMs the time between two periodic backups
  * @param overdueMs backups are reported as overdue when the last complete backup is older than this
- * @param holdMs how long a partition leader in a small cluster may pause its high watermark, so
- *     that the controller can capture the end offsets of all partitions at the same instant. The
- *     timeouts of backup requests are derived from this value
+ * @param holdMs how long a partition leader may stop advancing its high watermark, so that the
+ *     controller can capture the end offsets of all partitions at the same instant. One millisecond
+ *     is added for every ten partitions, and more for slow leaders. The timeouts of backup requests
+ *     are derived from this value
+ * @param uploadIntervalMs how often partition leaders upload their new records
  * @param newClusterAddress the address of one of the nodes, or empty. An operator sets it to
  *     confirm that the cluster has moved to new addresses, and was not started from copies of
  *     another cluster's disks

@@ -16,9 +16,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Sends a group of requests to many partition replicas at once, and calls back with all of the
- * responses. Backups and restores use such rounds, for example to ask every leader for its high
- * watermark.
+ * Sends requests to many partition replicas at once, and calls back with all of the responses. One
+ * such exchange is called a round. Backups and restores use rounds, for example to ask every leader
+ * for its high watermark.
  *
  * <p>Unanswered requests can be retried, and finally get a timeout error. The callback therefore
  * always receives exactly one response per request, in the order of the requests.

@@ -23,9 +23,9 @@ import java.util.UUID;
  * period, so that a restore to any time within the period is possible, and the newest backup never
  * expires.
  *
- * <p>A backup must be old by two measures: the wall clock, and the cluster's monotonic running
- * time, from which backup IDs are taken. A wall clock that jumps ahead therefore cannot delete
- * backups.
+ * <p>A backup must be old by two measures: the wall clock, and the time for which the cluster has
+ * been running, measured with monotonic clocks. A backup's ID is the running time at which the
+ * backup was taken. A wall clock that jumps ahead therefore cannot delete backups.
  */
 final class BackupExpiry {
   private static final long MAX_PAUSE_MS = 3_600_000;

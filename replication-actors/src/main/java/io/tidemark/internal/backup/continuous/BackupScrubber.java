@@ -23,10 +23,10 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Reads the newest backup continuously in the background, to find missing or corrupt objects while
- * the brokers can still upload the records again. Successive backups share their objects, so an
- * unnoticed loss would also break all later backups. The amount read per backup interval is
- * limited.
+ * Reads the newest backup repeatedly in the background, to find missing or corrupt objects in the
+ * object store while the brokers can still upload the records again. Successive backups share their
+ * objects, so an unnoticed loss would also break all later backups. The amount read per backup
+ * interval is limited.
  */
 final class BackupScrubber {
   private static final int READS_PER_INTERVAL = 32;

@@ -26,17 +26,18 @@ import java.util.function.LongSupplier;
 
 /**
  * Makes one attempt to capture the high watermarks of all partitions at the same instant, for a
- * backup's manifest. Offsets from different moments could restore an effect without its cause, or
- * half of a transaction.
+ * backup's manifest, which says where each restored log must end. Offsets from different moments
+ * could restore an effect without its cause, or half of a transaction.
  *
  * <p>The active controller sends three rounds of requests to the partition leaders. The first
- * checks that all of them respond, so that a dead leader does not delay commits in vain. In the
- * second, each leader pauses its high watermark and reports it. In the third, each reports it again
- * and resumes. The controller then commits a metadata record to confirm that no leader has changed.
+ * checks that all of them respond, so that commits are not paused for an attempt that a dead leader
+ * would fail anyway. In the second, each leader stops advancing its high watermark and reports it.
+ * In the third, each reports it again and resumes. The controller then commits a metadata record to
+ * confirm that no leader has changed.
  *
  * <p>Invariant: a high watermark never decreases within a leader epoch. If every leader reports the
- * same value twice, all of those values therefore held together between the last two rounds. No
- * clocks are compared.
+ * same value twice, all of those values were therefore valid at the same time, between the last two
+ * rounds. No clocks are compared.
  *
  * <p>After failed attempts, slow leaders get more time and are paused first, to keep the others'
  * pauses short. Partitions that stay unavailable are left out.

@@ -25,8 +25,9 @@ import java.util.function.Consumer;
  * those of one partition, and drops records that no backup needs any more.
  *
  * <p>All partitions are visited after old backups have expired, so that deleted records also leave
- * the store. In between, only partitions with new records are visited. A partition whose objects
- * were rewritten gets a second pass after a grace period, which deletes the replaced objects.
+ * the store. In between, only partitions with new records are visited. The objects that a merge has
+ * replaced are deleted in a second pass up to 30 seconds later, so that a concurrent listing of the
+ * store does not miss both the old and the new objects.
  */
 public final class ObjectMergeScheduler {
   private static final int UPLOADS_PER_ROUND = 12;

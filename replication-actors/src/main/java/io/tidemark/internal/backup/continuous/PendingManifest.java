@@ -38,7 +38,7 @@ final class PendingManifest {
    */
   BackupManifest manifest;
 
-  /** The number of its attempt. */
+  /** The sequence number of the attempt that captured the manifest. */
   final long attempt;
 
   final long holdMs;

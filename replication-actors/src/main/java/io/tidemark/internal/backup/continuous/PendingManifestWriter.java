@@ -30,9 +30,10 @@ import java.util.stream.Collectors;
  * This class queues the waiting manifests, polls the object store, and writes each manifest when it
  * is complete.
  *
- * <p>It asks leaders to upload at once if somebody is waiting, or if an object is missing or
- * corrupt. The queue is only in memory, so a new controller captures new manifests after a
- * failover.
+ * <p>Leaders normally upload on their own schedule. This class asks them to upload at once if the
+ * backup is urgent (for example, an operator has requested it), if it is about to become overdue,
+ * or if an object is missing or corrupt. The queue is only in memory, so a new controller captures
+ * new manifests after a failover.
  */
 final class PendingManifestWriter {
 

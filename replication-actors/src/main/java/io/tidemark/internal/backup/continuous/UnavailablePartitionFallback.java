@@ -30,8 +30,8 @@ import java.util.stream.StreamSupport;
  * whole cluster.
  *
  * <p>Those partitions are then older than the rest. The fallback is therefore refused if it could
- * restore only part of a transaction, or if a partition belongs to an internal topic, such as those
- * of entities, state machines and consumer groups.
+ * restore only part of a transaction, or if an unavailable partition belongs to an internal topic,
+ * such as those of entities, state machines and consumer groups.
  */
 record UnavailablePartitionFallback(
     BackupManifest manifest, BackupManifest last, List<PartitionId> unavailable) {

@@ -23,8 +23,9 @@ import java.util.stream.Stream;
  *
  * <p>A restored cluster records which clusters it replaces, together with their last backups. If a
  * replaced cluster takes another backup afterwards, both have been running, and an operator must
- * choose. The same applies if the restore was never finished. This class also rejects leftover
- * restore settings that would discard a later cluster's data.
+ * choose. An operator must also choose if the earlier restore was never confirmed with {@code
+ * tidemark restore --finish}. This class also rejects {@code tidemark.restore} settings that are
+ * left over from an earlier restore and would discard the data written since then.
  */
 public record ClusterLineage(List<Member> members) {
   public record Member(Backup last, RestoreOrigin origin) {
@@ -57,7 +58,8 @@ public record ClusterLineage(List<Member> members) {
    * drills are ignored. Any other cluster counts even if its restore was never finished, because it
    * may have accepted writes from users. Blocks.
    *
-   * @param skipsUnreadable only if the cluster is already chosen
+   * @param skipsUnreadable whether to ignore clusters whose manifests are corrupt or missing. That
+   *     is safe only if the cluster to restore has already been chosen
    */
   public static ClusterLineage in(BackupCatalog catalog, boolean skipsUnreadable) {
     Map<UUID, TreeMap<Long, Backup>> clusters = new LinkedHashMap<>();

@@ -20,10 +20,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Checks that a cluster has no application data before a whole backup is restored into it, so that
- * a restore never overwrites anything. It asks all partition leaders for their offsets. Internal
- * topics get bookkeeping records as soon as nodes start, so their contents are read as well: there,
- * consumer offsets and the state of state machines or entities count as data.
+ * Checks that a cluster has no application data before the backup of a whole cluster is restored
+ * into it, so that the restore overwrites no such data. It asks all partition leaders for their
+ * offsets. Internal topics get bookkeeping records as soon as nodes start, so their contents are
+ * read as well: there, consumer offsets and the state of state machines or entities count as data.
  *
  * @param sealed whether the check also requires that all leaders already reject writes, so that an
  *     empty cluster is certain to stay empty
@@ -109,7 +109,10 @@ public record EmptyClusterCheck(
         });
   }
 
-  /** Transactions need producer IDs, which the controller checks. */
+  /**
+   * Returns whether a batch of an internal topic contains application data. Transactions need no
+   * check here, because the controller refuses a restore once it has assigned a producer ID.
+   */
   private static boolean hasData(String topic, RecordBatch batch) {
     if (topic.equals(TopicName.GROUPS)) {
       return batch.records().stream()

@@ -124,7 +124,10 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
         .sorted(order.thenComparingLong(Backup::id).reversed());
   }
 
-  /** A new cluster with the same store makes backups of its own, which nobody wants back. */
+  /**
+   * Returns the only other cluster with backups in the store, or fails. The restoring cluster is
+   * ignored, because it may already have backed up its own empty state there.
+   */
   private static UUID onlyOther(BackupTask task, UUID own, BackupCatalog catalog) {
     List<Backup> others =
         catalog.list().stream().filter(it -> !it.clusterId().equals(own)).toList();

@@ -20,11 +20,12 @@ import java.util.UUID;
 
 /**
  * Starts the restore of a new cluster whose nodes have the setting {@code tidemark.restore.from}.
- * On the active controller, it checks that the nodes' restore settings agree, chooses the source
- * cluster, and submits the task to {@link RestoreOrchestrator}.
+ * On the active controller, it checks that the nodes' restore settings agree, chooses which
+ * cluster's backups to use, and submits the task to {@link RestoreOrchestrator}, which carries out
+ * the restore.
  *
  * <p>No client is waiting for the result, so problems are reported in the log and the cluster's
- * status. It keeps retrying rather than let the cluster start without its data.
+ * status. This class keeps retrying rather than let the cluster start without its data.
  */
 public final class StartupRestore {
   private static final String FAILURE_LABEL = "The restore";

@@ -92,7 +92,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
   /** Tells this node's broker who votes. */
   public record VotersKnown(List<Voter> voters) implements BrokerMessage.Local {}
 
-  /** Another node saw the end of this broker's process. */
+  /** Reports that the process of the voter with this ID appears to have exited. */
   public record Suspect(int voterId) implements ReplicaMessage.Local {}
 
   /** The operator confirms that the cluster never had a quorum, so this node creates it. */

@@ -22,8 +22,9 @@ import java.util.Optional;
  * version (KIP-778), this number determines which record and message formats may be used, so that
  * different releases can run together during a rolling upgrade.
  *
- * <p>The level is raised only while all registered nodes are running and support it. A node that is
- * down may be in the middle of a rollback to an older release, which could then never start.
+ * <p>Once a new cluster has its first level, the level is raised only while all registered nodes
+ * are running and support it. A node that is down may be in the middle of a rollback to an older
+ * release, which could then never start.
  */
 public final class FeatureLevelChanges {
   /** A new cluster waits this long for the registrations of its voters. */

@@ -17,8 +17,7 @@ public sealed interface ControllerEffect {
   /**
    * Appends the records to the metadata log as one atomic batch.
    *
-   * @param baseOffset offset of the first record; if the log assigns another one, this node is not
-   *     the only writer and must stop
+   * @param baseOffset the offset that the controller expects the first record to get
    */
   record Append(long baseOffset, List<MetadataRecord> records) implements ControllerEffect {
     public Append {
@@ -49,7 +48,10 @@ public sealed interface ControllerEffect {
   /** A message for the operator. */
   record Warn(String message) implements ControllerEffect {}
 
-  /** Asks the quorum for this change. It needs no answer: the controller asks until it sees it. */
+  /**
+   * Asks the quorum for this change. No response is needed, because the controller repeats the
+   * request until the voters have changed.
+   */
   record ChangeVoters(VoterChange change) implements ControllerEffect {}
 
   /** Tells the operator what the controller does by itself. */

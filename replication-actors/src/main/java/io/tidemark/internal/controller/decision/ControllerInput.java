@@ -42,11 +42,12 @@ public sealed interface ControllerInput {
   /** The quorum appended its own record at this offset, after all records of the controller. */
   record ControlRecordAppended(long offset) implements ControllerInput {}
 
-  /** Time has passed; expected every 50 to 100 ms. */
+  /** Time has passed; expected every 50 ms, or every 125 ms while the controller is idle. */
   record Tick() implements ControllerInput {}
 
   /**
-   * Time to look for lost nodes, lost votes and uneven load; expected every 250 ms.
+   * Time to look for failed nodes, voters that must be replaced, and uneven load; expected every
+   * 250 ms.
    *
    * @param voters the latest ones, committed or not
    * @param lateVoters addresses of the nodes that become voters when they first run

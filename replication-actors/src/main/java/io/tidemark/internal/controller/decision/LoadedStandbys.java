@@ -15,8 +15,9 @@ import java.util.Set;
  * Tracks which replicas have loaded their partition's state machines or journal state into memory,
  * as reported in the brokers' heartbeats. The active controller prefers these replicas as leaders,
  * because they can serve requests without first replaying the log (M4). For the same reason, a
- * reassignment keeps its old replicas until the new ones have loaded. It also keeps an old replica
- * that runs external calls, until the next leader has collected their outcomes (E17).
+ * reassignment keeps its old replicas until the new ones have loaded. A reassignment also keeps,
+ * for up to five minutes, an old replica whose external calls are still running, so that the next
+ * leader can collect their outcomes instead of repeating the calls (E17).
  *
  * <p>This information is not stored in the metadata log. Losing it is harmless, because it only
  * decides between replicas that can all lead safely.

@@ -21,8 +21,8 @@ import java.util.function.Predicate;
  * <p>Every change preserves the following invariants, in which min ISR is the topic's minimum
  * number of in-sync replicas. ISR and ELR are disjoint subsets of the replicas. The ELR is empty
  * when the ISR has at least min ISR members. A leader is in the ISR. All members of ISR and ELR
- * have all committed records: an ISR below min ISR commits nothing, so a member that leaves it then
- * lacks no committed record.
+ * have all committed records, unless an unclean election has given up some of those records. This
+ * holds for the ELR because nothing is committed while the ISR is smaller than min ISR.
  */
 public final class PartitionLeaderElection {
   /**

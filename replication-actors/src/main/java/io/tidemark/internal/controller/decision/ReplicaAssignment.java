@@ -51,8 +51,8 @@ public record ReplicaAssignment(
   }
 
   /**
-   * Completes the reassignment when all target replicas are in sync. The old number of in-sync
-   * replicas is not enough.
+   * Completes the reassignment when all target replicas are in sync. It is not enough that the ISR
+   * has its previous size.
    */
   ReplicaAssignment completedBy(Collection<Integer> isr) {
     return isInProgress() && isr.containsAll(target())

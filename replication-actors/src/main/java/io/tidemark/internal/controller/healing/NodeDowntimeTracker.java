@@ -8,7 +8,8 @@ import java.util.Map;
  * Measures how long each node has been down, so that the active controller can move the node's
  * replicas elsewhere after {@code tidemark.healing.replace-down-node-after}. Separate outages add
  * up until the node has run for half of that time without interruption. Otherwise a node in a crash
- * loop would never be replaced.
+ * loop would never be replaced. The times are kept only in memory, so a new controller starts again
+ * at zero.
  */
 final class NodeDowntimeTracker {
   /**

@@ -26,8 +26,8 @@ import java.util.function.Function;
  * the controller quorum, and to start the partition reassignments that {@link ReassignmentPlanner}
  * proposes.
  *
- * <p>Only timers are kept in memory. All progress is in the metadata log, so the next controller
- * continues after a failover.
+ * <p>All progress is in the metadata log, so the next controller continues after a failover. Only
+ * the waiting periods, such as a node's downtime, start again.
  */
 public final class SelfHealing {
   /**

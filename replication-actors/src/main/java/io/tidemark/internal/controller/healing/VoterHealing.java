@@ -23,12 +23,13 @@ import java.util.stream.Stream;
 /**
  * Keeps the controller quorum at full strength by changing its voters automatically. A voter whose
  * disk was replaced is added again with its new data directory. A voter that has been down for too
- * long, or that an operator is draining, is replaced by another node. A quorum of fewer than three
- * voters grows to three once there are enough nodes.
+ * long, or that an operator is draining (emptying before its removal), is replaced by another node.
+ * A quorum of fewer than three voters grows to three once there are enough nodes, unless an
+ * operator has removed a voter on purpose.
  *
- * <p>Invariant: the successor is recorded in the metadata before the old voter is removed. A
- * replacement takes two separate changes, and a controller failover between them must not leave the
- * quorum one voter short.
+ * <p>Invariant: when a voter is replaced, its successor is recorded in the metadata before the old
+ * voter is removed. A replacement takes two separate changes, and a controller failover between
+ * them must not leave the quorum one voter short.
  */
 final class VoterHealing {
   /**
@@ -171,7 +172,10 @@ final class VoterHealing {
         .anyMatch(it -> !isListed(it.getKey(), voters));
   }
 
-  /** A quorum that has grown by itself releases a draining voter whom no node can succeed. */
+  /**
+   * Removes a draining voter for which there is no replacement, but only from a quorum that has
+   * grown automatically.
+   */
   private static Optional<VoterChange> shrink(List<Voter> voters, MetadataImage image) {
     boolean mayShrink =
         voters.size() > 1

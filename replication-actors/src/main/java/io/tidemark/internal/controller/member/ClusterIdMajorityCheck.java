@@ -7,10 +7,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Helps a node with an empty data directory to join the right cluster, by collecting the cluster
- * IDs that its configured voters report. One answer is not enough, because a voter's address may
- * have been reused by a node of an unrelated cluster. A majority of the other configured voters
- * must either belong to the cluster in question or be new themselves.
+ * Helps a node with an empty data directory to decide whether to join a cluster whose {@code
+ * tidemark.controller.voters} setting differs from the node's own. The class collects the cluster
+ * IDs that the node's configured voters report. One answer is not enough, because a voter's address
+ * may have been reused by a node of an unrelated cluster. A majority of the other configured voters
+ * must either belong to the cluster in question or have no cluster ID yet.
  */
 final class ClusterIdMajorityCheck {
   private final List<String> addresses;

@@ -7,9 +7,9 @@ import java.util.UUID;
  * Lets the controller quorum read and change the identity that is stored in this node's data
  * directory, and report that the cluster rejects this identity. No method blocks.
  *
- * <p>The identity includes the quorum's generation, a number that rises whenever an operator
- * rebuilds the quorum from one surviving node. It keeps the members of the old and the rebuilt
- * quorum apart.
+ * <p>The identity consists of the cluster's ID, the directory's own ID and the quorum's generation.
+ * The generation is a number that rises whenever an operator rebuilds the quorum from one surviving
+ * node. It keeps the members of the old and the rebuilt quorum apart.
  */
 public interface QuorumMemberDirectory {
   /** The ID of the cluster to which the directory's data belongs; null for a new directory. */
@@ -25,7 +25,7 @@ public interface QuorumMemberDirectory {
    * Stores a new ID and the generation, and restarts the node. Until then, {@link #generation} does
    * not change, because the old ID must never appear in the new generation.
    *
-   * @param reason continues "The directory …"
+   * @param reason completes a sentence for the operator that begins with "The directory"
    */
   void renew(long generation, String reason);
 

@@ -16,13 +16,17 @@ import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
 /**
- * Builds the {@link NodeIdentity} that this node attaches to its quorum messages, and the {@link
- * ClusterIdentityCheck} with which it rejects nodes of other clusters and nodes on cloned disks.
- * Both depend on the metadata log, so they are rebuilt as the log advances. A node that has no
- * cluster ID yet stays with the first cluster that it accepts.
+ * Builds the {@link NodeIdentity} (cluster ID, broker ID, data directory ID and address) that this
+ * node attaches to its messages in the controller quorum, and the {@link ClusterIdentityCheck} with
+ * which it rejects nodes of other clusters and nodes on cloned disks. Both depend on the metadata
+ * log, so they are rebuilt as the log advances. A node that has no cluster ID yet stays with the
+ * first cluster that it accepts.
  */
 final class QuorumMemberIdentity {
-  /** An idle controller commits every 2 s. The rest is for an election. */
+  /**
+   * How long the quorum counts as working after a commit. Even an idle controller commits every two
+   * seconds, and the remaining time allows for an election.
+   */
   private static final long WORKS_NANOS = 10_000_000_000L;
 
   /** For this long, a new node prefers a cluster whose settings agree with its own. */

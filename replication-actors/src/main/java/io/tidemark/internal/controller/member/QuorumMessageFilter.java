@@ -27,12 +27,14 @@ import java.util.stream.Stream;
 /**
  * Checks the messages of other nodes before they reach this node's Raft logic, which assumes that
  * all members share one history. It rejects nodes of other clusters and nodes on cloned disks
- * ({@link ClusterIdentityCheck}), as well as data directories that were rolled back ({@link
- * StaleDirectoryCheck}).
+ * ({@link ClusterIdentityCheck}), as well as data directories that were rolled back to an earlier
+ * state ({@link StaleDirectoryCheck}).
  *
  * <p>It also handles the aftermath of a forced recovery, in which an operator rebuilds the quorum
- * from one surviving node and thereby raises its generation number. A node that meets a higher
- * generation joins it with a new directory ID, unless its own quorum still commits records.
+ * from one surviving node and thereby raises the generation, a number that all quorum messages
+ * carry. A node of the old quorum that sees a higher generation restarts with a new data directory
+ * ID, so that the rebuilt quorum treats it as a new member. The node stays in its own quorum if
+ * that quorum still commits records, or if the node is its only voter.
  */
 public final class QuorumMessageFilter {
 

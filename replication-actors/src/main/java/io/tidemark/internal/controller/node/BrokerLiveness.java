@@ -25,9 +25,9 @@ import java.util.Set;
 
 /**
  * Decides on the active controller which brokers count as alive (KIP-631, KIP-841). A broker whose
- * heartbeats stop is fenced, which removes it from all ISRs and moves its leaderships. It is
- * unfenced when it returns with current metadata. A broker that announces a controlled shutdown
- * hands over its leaderships first.
+ * heartbeats stop, or whose process is reported to have exited, is fenced, which removes it from
+ * all ISRs and moves its leaderships. It is unfenced when it returns with current metadata. A
+ * broker that announces a controlled shutdown hands over its leaderships first.
  *
  * <p>This class also confirms and revokes session leases. Such a lease is a node's time-limited
  * assurance that no other node has taken over its entities.

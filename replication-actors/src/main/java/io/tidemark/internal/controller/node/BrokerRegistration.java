@@ -20,7 +20,8 @@ import java.util.regex.Pattern;
 
 /**
  * Registers and unregisters brokers on the active controller (KIP-631). Each start of a broker's
- * process is a new incarnation, which must register and gets a new broker epoch.
+ * process must register and gets a new broker epoch, which lets the controller reject requests from
+ * the previous process.
  *
  * <p>A restarted broker may have lost records, so it never continues to lead in an old leader
  * epoch. If it may have lost acknowledged records, it also stops being an eligible leader replica,
@@ -166,7 +167,7 @@ public final class BrokerRegistration {
     return new ControllerResponse.Done(ErrorCode.NONE);
   }
 
-  /** A drain outlasts restarts. */
+  /** Returns the node's mode after its registration. A draining node stays draining. */
   private static NodeState.Mode modeOf(RegisterBroker request, NodeState.Mode before) {
     if (request.withoutStorage()) {
       return NodeState.Mode.NO_STORAGE;

@@ -52,7 +52,10 @@ public final class NodeChanges {
     return change(id, node -> withoutRemoval(node).with(mode), changes);
   }
 
-  /** Notes an operator's request to add or remove a voter, so that no growth undoes a removal. */
+  /**
+   * Notes an operator's request to add or remove a voter, so that the controller does not undo a
+   * removal by adding a voter automatically.
+   */
   public static MetadataDecision noteVote(int id, boolean isRemoved) {
     return changes ->
         change(id, node -> isRemoved ? node.with(Vote.REMOVED) : withoutRemoval(node), changes);

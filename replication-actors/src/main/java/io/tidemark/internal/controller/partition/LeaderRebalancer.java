@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  * actual leaderships on a few brokers. It runs on the active controller.
  *
  * <p>A partition that was created while its preferred leader was starting does not wait for the
- * interval. It moves a second after that broker is in sync.
+ * next periodic run. Its leadership moves about one second after that broker has joined the ISR.
  */
 public final class LeaderRebalancer {
   /** Limits the moves at a time, because each one interrupts a partition's writes for a moment. */

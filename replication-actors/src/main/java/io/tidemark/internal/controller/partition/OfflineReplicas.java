@@ -23,10 +23,10 @@ import java.util.Set;
  * Lets the controller take individual replicas out of service when their broker reports a storage
  * problem but keeps running, and bring them back afterwards (KIP-112, KIP-858).
  *
- * <p>An offline replica is treated as if its broker was fenced. If it was the leader, its epoch
- * ends and it may never lead that epoch again, because followers may have records that its log has
- * lost. A new epoch also starts when a replica comes back. Its log may be shorter than before, so a
- * fetch that it sent earlier must be ignored.
+ * <p>An offline replica is treated as if its broker was fenced. If it was the leader, its leader
+ * epoch ends and it may never lead that epoch again, because followers may have records that its
+ * log has lost. A new epoch also starts when a replica comes back. Its log may be shorter than
+ * before, so a fetch that it sent earlier must be ignored.
  */
 public final class OfflineReplicas {
   private OfflineReplicas() {}

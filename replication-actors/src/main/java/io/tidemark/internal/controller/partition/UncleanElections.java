@@ -24,12 +24,14 @@ import java.util.TreeMap;
 
 /**
  * Runs unclean leader elections on the active controller, for partitions in which no live replica
- * is known to have all committed records. This needs the permission of the topic's settings or of
- * an operator. To lose as little as possible, it elects the replica with the highest last epoch,
- * and then the highest end offset (KIP-966).
+ * is known to have all committed records. Such an election runs if the topic's settings allow it,
+ * if an operator requests it, or after an operator has rebuilt the controller quorum from one
+ * surviving node. To lose as little as possible, this class elects the replica whose last record
+ * has the highest leader epoch, and among those the replica with the highest end offset (KIP-966).
  *
- * <p>It asks the live replicas where their logs end, and decides when all replicas have answered or
- * a timeout expires. The answers are only kept in memory, so a new controller asks again.
+ * <p>It asks the live replicas where their logs end, and decides when all replicas have answered.
+ * After a timeout, it chooses among the replicas that have answered. The answers are only kept in
+ * memory, so a new controller asks again.
  */
 public final class UncleanElections {
   static final long ASK_AGAIN_NANOS = 200_000_000;

@@ -44,7 +44,10 @@ public record ReassignmentPlan(List<Move> moves, int running, Map<Obstacle, Inte
       return text;
     }
 
-    /** The others wait until the cluster is stable. */
+    /**
+     * Returns whether such a move may start without waiting until the set of running nodes is
+     * stable.
+     */
     public boolean isUrgent() {
       return compareTo(DISK) <= 0;
     }

@@ -25,9 +25,10 @@ import java.util.Set;
  * can display it.
  *
  * <p>In order of priority, it moves replicas off nodes that have been down for too long or are
- * being drained, adds missing replicas, and gives each state machine partition a replica on a node
- * that has its code. It then relieves full disks, spreads replicas over racks, and evens out the
- * numbers of replicas and leaders.
+ * being drained (emptied by an operator before their removal), adds missing replicas, and gives
+ * each state machine partition a replica on a node that runs the state machine's type. It then
+ * relieves full disks, spreads replicas over racks, and evens out the numbers of replicas and
+ * leaders.
  *
  * <p>Invariants: only draining a node lowers the number of replicas, and no in-sync replica is
  * removed before all target replicas are in sync. Partitions that an operator has assigned by hand
@@ -55,7 +56,10 @@ public final class ReassignmentPlanner {
     return new ReassignmentPlanner(image).plan();
   }
 
-  /** Returns true only if both images have the same plan. It takes no time. */
+  /**
+   * Returns true only if both images lead to the same plan. This is cheap, because it only compares
+   * references.
+   */
   @SuppressWarnings("ReferenceEquality") // Images share their unchanged parts.
   public static boolean hasSameInput(MetadataImage one, MetadataImage other) {
     return one.partitions() == other.partitions()
@@ -169,7 +173,10 @@ public final class ReassignmentPlanner {
     }
   }
 
-  /** Undoes the growth if too few nodes are left. It waits until all of them are in sync. */
+  /**
+   * Drops the replicas on draining nodes if no other node could take them, but not below the
+   * topic's initial replication factor. It waits until all remaining replicas are in sync.
+   */
   private List<Integer> shrunk(PartitionId id, List<Integer> before, List<Integer> leaving) {
     PartitionState state = image.partition(id);
     List<Integer> kept = before.stream().filter(it -> !leaving.contains(it)).toList();
@@ -208,7 +215,10 @@ public final class ReassignmentPlanner {
     }
   }
 
-  /** The node that a replica is leaving is back, and has fewer replicas than its successor. */
+  /**
+   * Cancels an unfinished move if the old replica is in sync again, and keeping it gives a more
+   * even load.
+   */
   private void cancelIfUseless(PartitionId id) {
     PartitionState state = image.partition(id);
     if (state.pinned()

@@ -19,8 +19,8 @@ import java.util.stream.IntStream;
  *
  * <p>Brokers that cannot lead now, for example because they are fenced, are used only if there are
  * too few others. In that case, they still become the preferred leaders (first replicas) of an
- * equal share of the partitions. Otherwise the first node would lead everything permanently when
- * topics are created while other nodes start.
+ * equal share of the partitions. Otherwise, if a topic is created while most nodes are still
+ * starting, the first node to start would be the preferred leader of all partitions.
  */
 public final class ReplicaPlacement {
   private final List<RegisteredBroker> eligible;

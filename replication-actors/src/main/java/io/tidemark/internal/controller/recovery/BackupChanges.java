@@ -134,7 +134,10 @@ public final class BackupChanges {
     };
   }
 
-  /** Ends the check of a sealed cluster: the restore goes on, or never began. */
+  /**
+   * Records the result of checking whether the cluster is empty. If it is, the restore continues.
+   * Otherwise the restore is abandoned, and writes are no longer blocked.
+   */
   public static MetadataDecision checked(BackupManifest manifest, boolean isEmpty) {
     return changes -> {
       RestoreState restore = changes.image().backups().restore();
@@ -157,7 +160,8 @@ public final class BackupChanges {
    * Adds the next settings, ACLs and topics that the cluster lacks. Settings that it has stay. An
    * empty topic gives way to the backup's, because offsets and transactions name topics by ID.
    *
-   * @param voters the topics wait for as many brokers, if they need them
+   * @param voters the number of voters. A topic is created only when this many brokers are
+   *     registered, or as many as its replication factor if that is lower
    */
   public static MetadataDecision create(BackupManifest manifest, int voters) {
     return changes -> {
@@ -329,8 +333,8 @@ public final class BackupChanges {
   /**
    * Elects the first leaders of a restored topic.
    *
-   * @param asked all its live replicas have reported a complete log since. A restart or a failed
-   *     log changes the metadata, and voids those reports
+   * @param asked the metadata at the time when the topic's live replicas were asked whether their
+   *     logs are complete. A restart or a failed log changes the metadata, and voids those reports
    */
   public static MetadataDecision open(TopicImage topic, MetadataImage asked) {
     return changes -> {

@@ -26,8 +26,8 @@ import java.util.UUID;
 /**
  * Rewrites the metadata of one surviving node so that it becomes the controller quorum's only
  * voter. An operator uses this as a last resort after a majority of the voters is permanently lost.
- * The survivor's whole log becomes the cluster's history, including records that it did not know to
- * be committed.
+ * The survivor's whole metadata log becomes the cluster's history, including records that it did
+ * not know to be committed.
  *
  * <p>The lost voters may have committed decisions that the survivor never saw. Epochs, metadata
  * offsets and producer IDs therefore jump far ahead, so that none is used twice. The recorded

@@ -3,19 +3,26 @@ package io.tidemark.internal.controller.recovery;
 import java.time.Instant;
 
 /**
- * Computes the first epochs and producer IDs of a cluster that is restored from a backup. They must
- * be higher than any that clients have seen, either in the lost cluster after the backup or in an
- * earlier restore of the same backup. The backup cannot contain those values, so the new ones are
- * derived from the wall clock, at a faster rate than a cluster uses them up.
+ * Computes the first leader epochs, partition epochs and producer IDs of a cluster that is restored
+ * from a backup. They must be higher than any that clients have seen, either in the lost cluster
+ * after the backup or in an earlier restore of the same backup. The backup cannot contain those
+ * values, so the new ones are derived from the wall clock, at a faster rate than a cluster uses
+ * them up.
  *
- * @param backupMs the time of the backup, in ms since the epoch
- * @param restoreMs the time of the restore
+ * @param backupMs the time of the backup, in ms since 1970
+ * @param restoreMs the time of the restore, in ms since 1970
  */
 record RestoreEpochBase(long backupMs, long restoreMs) {
-  /** Above all elections since the backup, whatever the clocks say. */
+  /**
+   * The minimum increase of an epoch. It covers the elections since the backup even if the clocks
+   * are wrong.
+   */
   private static final int MIN_EPOCHS = 1 << 20;
 
-  /** A wrong clock can use up only half of all epochs. A right one gets there in 2060. */
+  /**
+   * Keeps a clock that is far ahead from using up more than half of all epochs. A correct clock
+   * reaches this limit in 2060.
+   */
   private static final int MAX_EPOCH_BY_CLOCK = 1 << 30;
 
   private static final long FIRST_MS = Instant.parse("2026-01-01T00:00:00Z").toEpochMilli();

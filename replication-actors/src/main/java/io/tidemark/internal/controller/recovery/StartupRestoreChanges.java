@@ -22,9 +22,9 @@ import java.util.Set;
  * configured in {@code tidemark.restore.from} has completed. Otherwise, applications could start
  * working on empty state.
  *
- * <p>A node sends these settings (a {@link RestoreOrder}) when it registers. They are recorded in
- * the same atomic batch as the registration, so that node never sees the cluster as usable but
- * empty.
+ * <p>A node sends its {@code tidemark.restore} settings (a {@link RestoreOrder}) when it registers.
+ * They are recorded in the same atomic batch as the registration, so that node never sees the
+ * cluster as usable but empty.
  */
 public final class StartupRestoreChanges {
   /**
@@ -51,8 +51,9 @@ public final class StartupRestoreChanges {
   }
 
   /**
-   * Null if the request may be decided. Perhaps only one voter has the setting. So a cluster begins
-   * with a node that has an order, or when all voters have asked to register.
+   * Returns the rejection of a request that must wait because no broker has registered yet, or
+   * null. The restore settings may be on only one voter. A node without them therefore cannot be
+   * the first to register until all voters have asked to register, or ten seconds have passed.
    */
   public ControllerResponse refusalAtFirstStart(
       ControllerRequest request, MetadataImage committed, List<Voter> voters, long now) {
@@ -89,8 +90,8 @@ public final class StartupRestoreChanges {
   }
 
   /**
-   * A restart corrects or removes a node's order, unless the restore runs. A cluster with data
-   * ignores it.
+   * Records the restore settings with which a node has registered, so that a restart can correct or
+   * remove them. They are ignored while a restore runs, and in a cluster that already has data.
    */
   public static void set(int brokerId, RestoreOrder order, MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();

@@ -16,9 +16,9 @@ import java.util.stream.IntStream;
 
 /**
  * Rejects ordinary topic administration requests that would damage the topics in which state
- * machines and entities are stored. For example, adding partitions would map IDs to partitions that
- * lack their state, and a retention limit would delete state. Only a few harmless settings may be
- * changed (M4).
+ * machines and entities are stored. For example, adding partitions would map the IDs of state
+ * machines and entities to partitions that lack their state, and a retention limit would delete
+ * state. Only a few harmless settings may be changed (M4).
  */
 public final class StateTopicGuard {
   /** These decide only when compaction runs, or make writes safer. */

@@ -16,7 +16,8 @@ import io.tidemark.internal.protocol.metadata.StoreOwnership;
 public record TopicDeletion(TopicImage topic, MetadataDecision decision) {
 
   /**
-   * Null unless the request would delete a topic that is backed up, and that wants to keep records.
+   * Returns null unless the request would delete a topic that is being backed up. A topic with
+   * {@code retention-bytes} of 0 is deleted without waiting for a backup.
    */
   public static TopicDeletion of(ControllerRequest request, MetadataImage image) {
     TopicDeletion deletion;

@@ -10,7 +10,8 @@ import java.util.List;
 /**
  * Makes the controller log a warning when a topic is created that has neither a retention limit nor
  * compaction, because such a topic eventually fills the disks. A topic that explicitly asks for
- * unlimited retention causes no warning, and only the first affected topic is reported.
+ * unlimited retention causes no warning, and each newly elected controller reports only the first
+ * affected topic.
  */
 public final class UnlimitedRetentionWarning {
   private boolean warned;

@@ -39,8 +39,8 @@ import java.util.function.Supplier;
 /**
  * Provides the timers, messaging and background threads for a {@link CoordinatorCore}, which makes
  * the decisions but performs no I/O. A broker has one such actor for all its group and transaction
- * coordinators, and one for each local replica of a state machine or journal partition. After a
- * restart, the new core rebuilds its state from the partitions' logs.
+ * coordinators, and one for each local replica of a state machine or journal partition. When the
+ * actor restarts, a new core rebuilds its state from the partitions' logs.
  */
 public final class CoordinatorRuntimeActor
     extends AbstractBehavior<CoordinatorRuntimeActor.Command> {

@@ -1,6 +1,7 @@
 /**
- * The actor that runs a broker's coordinators, and sends their requests to the leaders of
- * partitions. The decisions are in {@code coordinator} and its other packages. Start with {@code
+ * The actor that provides timers and messaging for a broker's consumer group and transaction
+ * coordinators, whose logic in the package {@code coordinator} performs no I/O. The same actor
+ * class also runs the standbys of state machine and journal partitions. Start with {@code
  * CoordinatorRuntimeActor}.
  */
 package io.tidemark.internal.coordinator.actor;

@@ -26,8 +26,8 @@ import java.util.function.Consumer;
  * <p>When the membership changes, all members must join again (PREPARING_REBALANCE). One of them,
  * the group leader, then computes the assignments (COMPLETING_REBALANCE), which the coordinator
  * distributes as opaque bytes (STABLE). If the group also has members that use Tidemark's native
- * client or Kafka's newer protocol (KIP-848), which the group leader cannot see, the coordinator
- * computes the assignments instead.
+ * client or Kafka's newer protocol (KIP-848), the group leader does not know about those members,
+ * so the coordinator computes the assignments instead.
  *
  * <p>Invariant: each generation (the numbered result of one rebalance) is stored in the
  * coordinator's log before a member learns of it, and has only one assignment.

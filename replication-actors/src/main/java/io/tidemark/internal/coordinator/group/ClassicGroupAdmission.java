@@ -12,8 +12,8 @@ import java.util.List;
 
 /**
  * Validates Kafka's JoinGroup and SyncGroup requests before they change a group. It rejects a
- * member that has no protocol in common with the others or an invalid session timeout, and requests
- * that would exceed the group's size limits.
+ * member whose session timeout is invalid or that supports no assignor in common with the other
+ * members, and requests that would exceed the group's size limits.
  */
 final class ClassicGroupAdmission {
   private static final int MAX_PROTOCOLS = 32;

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * group.protocol=consumer} (KIP-848), so that the coordinator can reject offset commits that are
  * based on an outdated assignment.
  *
- * <p>Invariant: the epoch increases whenever the consumer gets a new assignment or revokes a
+ * <p>Invariant: the member epoch increases whenever the consumer gets a new assignment or revokes a
  * partition. The epoch in a commit therefore identifies the assignment under which the records were
  * read.
  */

@@ -24,12 +24,13 @@ import java.util.function.LongSupplier;
  * The members, partition assignments and committed offsets of one consumer group at its
  * coordinator.
  *
- * <p>Rebalancing is incremental. {@link #plan} computes a target assignment, and {@link #settle}
- * moves towards it as partitions become free, so members keep reading the partitions that do not
- * move.
+ * <p>If all members use Kafka's classic protocol, one of them assigns the partitions (see {@link
+ * ClassicGroup}). Otherwise the coordinator assigns them, and rebalancing is incremental. {@link
+ * #plan} computes a target assignment, and {@link #settle} moves towards it as partitions become
+ * free, so members keep reading the partitions that do not move.
  *
- * <p>Invariant: a partition is held by at most one member. Its next owner gets it only after the
- * current owner has revoked it or was removed.
+ * <p>Invariant: when the coordinator assigns, a partition is held by at most one member. Its next
+ * owner gets it only after the current owner has revoked it or was removed.
  */
 final class Group {
   /** Kafka's names for the coordinator's two ways to assign; see {@link PartitionAssignor}. */
@@ -279,7 +280,10 @@ final class Group {
     return generation == 0 ? "" : ConsumerProtocol.TYPE;
   }
 
-  /** The coordinator's assignor. As in Kafka, consumers of KIP-848 must ask for the range. */
+  /**
+   * The coordinator's assignor. It is "range", unless all members are KIP-848 consumers and none of
+   * them has asked for "range".
+   */
   String assignor() {
     return members.values().stream()
             .allMatch(it -> it.consumer != null && !it.consumer.membership.assignor().equals(RANGE))

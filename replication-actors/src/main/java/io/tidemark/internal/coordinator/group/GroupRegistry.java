@@ -36,10 +36,10 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /**
- * Holds all consumer groups of one group coordinator, enforces their size limits, and expires
- * silent members and unused groups. It also handles offset commits and the heartbeats of Tidemark's
- * own consumers. The handlers for Kafka's group protocols work on the same groups through this
- * class.
+ * Holds all consumer groups of one group coordinator, enforces their size limits, and removes
+ * unused groups and members whose heartbeats have stopped. It also handles offset commits and the
+ * heartbeats of Tidemark's own consumers. The handlers for Kafka's group protocols work on the same
+ * groups through this class.
  *
  * <p>Each change takes effect in memory at once and is queued for the coordinator's log. The
  * enclosing {@code Coordinator} delays responses until the change is committed.
@@ -63,7 +63,9 @@ final class GroupRegistry {
   private int partitionsOfAllTopics;
   private long lastVersion;
 
-  /** False until a restore is finished. */
+  /**
+   * Whether unused groups expire. False between a restore and the operator's confirmation of it.
+   */
   boolean expires = true;
 
   /** All versions that this coordinator assigns are higher. */

@@ -10,8 +10,9 @@ import io.tidemark.internal.protocol.group.GroupResponse;
  *
  * @param maxGroups maximum number of groups per coordinator
  * @param maxMembers maximum number of members per group
- * @param maxMemberBytes maximum size of a member's ID and subscribed topics, and of its assignment,
- *     which must fit into one record of the coordinator's log
+ * @param maxMemberBytes maximum size of a member's ID and subscribed topics, and separately of the
+ *     assignment that it gets in Kafka's classic protocol. A member must fit into one record of the
+ *     coordinator's log
  * @param log the limits for writing to the internal topic in which the coordinator stores its
  *     groups
  * @param offsetsRetentionMs how long offsets are kept after the last member has left and the last

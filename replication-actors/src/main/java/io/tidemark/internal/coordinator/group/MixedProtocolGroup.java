@@ -21,12 +21,14 @@ import java.util.function.Consumer;
  * Lets consumers of Kafka's classic group protocol share a group with Tidemark's own consumers or
  * KIP-848 consumers, for example during a rolling migration.
  *
- * <p>A classic group leader cannot see the other members, so the coordinator assigns all
- * partitions. It represents each classic consumer by a placeholder member, called a proxy, and
- * passes the proxy's partitions to the consumer in a classic rebalance.
+ * <p>In the classic protocol, one consumer computes the assignments. That consumer would not know
+ * about the members that use other protocols, so the coordinator assigns all partitions. It
+ * represents each classic consumer by a placeholder member, called a proxy, and passes the proxy's
+ * partitions to the consumer in a classic rebalance.
  *
  * <p>Invariant: a proxy holds every partition that its consumer may still read. It releases
- * partitions only when all classic consumers have joined and have said what they own.
+ * partitions only when all classic consumers have joined the next rebalance and reported which
+ * partitions they still own.
  */
 record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> topics) {
   private static final Subscription NOTHING = new Subscription(List.of(), Map.of());

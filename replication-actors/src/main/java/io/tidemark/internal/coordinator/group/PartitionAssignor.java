@@ -16,13 +16,14 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Distributes partitions evenly to the members that subscribe to their topics, with as few moves as
- * possible (KIP-54, KIP-429). The result depends only on the content of the input, not on its
- * order.
+ * Computes a consumer group's partition assignment at the group coordinator. It spreads the
+ * partitions evenly over the members that subscribe to their topics, and prefers to leave each
+ * partition with its current owner, like Kafka's sticky assignors (KIP-54, KIP-429). The result
+ * depends only on the content of the input, not on its order.
  *
- * <p>It can keep partitions of the same number together, as Kafka's range assignor does. This holds
- * for topics with the same subscribers and the same number of partitions, which are the ones that
- * can be joined by key.
+ * <p>On request, it gives the partitions that have the same number in different topics to one
+ * member, as Kafka's range assignor does. This applies to topics with the same subscribers and the
+ * same number of partitions, which are the ones that can be joined by key.
  */
 final class PartitionAssignor {
   /** The members that subscribe to a topic, as indexes of {@link #ids}. Topics share equal ones. */

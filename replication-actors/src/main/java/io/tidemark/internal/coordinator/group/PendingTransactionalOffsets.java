@@ -15,9 +15,9 @@ import java.util.stream.Collectors;
 
 /**
  * Holds the consumer offsets that open transactions have written for one group. They become the
- * group's committed offsets if their transaction commits, and are dropped if it aborts. Of two
- * offsets for one partition, the one written later wins, regardless of which transaction ends
- * first.
+ * group's committed offsets if their transaction commits, and are dropped if it aborts. If two open
+ * transactions have an offset for the same partition and both commit, the transaction that last
+ * sent offsets to this group wins, regardless of which commits first.
  */
 final class PendingTransactionalOffsets {
   /** By producer ID, with the latest commit last. */

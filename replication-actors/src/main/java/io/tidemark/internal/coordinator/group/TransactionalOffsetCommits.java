@@ -27,8 +27,8 @@ import java.util.function.Consumer;
  * (KIP-447).
  *
  * <p>Such offsets stay pending until a commit or abort marker arrives. To be sure that one will,
- * this class first has the transaction coordinator register or verify this partition of the groups
- * topic as part of the transaction.
+ * this class first has the transaction coordinator register or verify the internal partition that
+ * stores the group as part of the transaction.
  *
  * <p>Invariant: that confirmation counts only if no marker for the producer has arrived since it
  * was requested. Otherwise the transaction may already be over, and the offsets would stay pending

@@ -25,12 +25,14 @@ import java.util.function.Consumer;
 
 /**
  * Coordinates Kafka-style transactions for the transactional IDs that map to one partition of the
- * internal transactions topic. It passes requests to {@link TransactionRules}, aborts transactions
- * that time out, and completes the decided ones after a failover.
+ * internal transactions topic. It passes requests to {@link TransactionRules}, which has the state
+ * transitions, and aborts transactions that time out or whose producer ran on a node that has been
+ * fenced. After a failover, it completes the transactions whose commit or abort was already
+ * decided.
  *
  * <p>A producer's next transaction cannot begin until the commit or abort markers of the previous
- * one are written. Such a request waits here for about half a second before it is rejected, which
- * usually saves the client a backoff and a retry.
+ * one are written. A request that arrives too early waits here for up to about half a second before
+ * it is rejected, which usually saves the client a backoff and a retry.
  */
 public final class TransactionCoordinator
     implements CoordinatorShard<TransactionRequest, TransactionResponse, TransactionRecord> {

@@ -23,8 +23,8 @@ import java.util.function.Function;
  * it is split into parts, and later changes contain only the members that differ. {@code
  * MemberRecordReader} reassembles the group.
  *
- * <p>Invariant: records are created in log order, because each difference refers to the preceding
- * state.
+ * <p>Invariant: records must be appended to the log in the order in which this class creates them,
+ * because each change is relative to the previous one.
  */
 public final class MemberRecordWriter {
   private final int partBytes;
