@@ -42,8 +42,9 @@ import java.util.stream.Stream;
  * new TidemarkMetrics(Tidemark.get(system)).bindTo(registry);
  * }</pre>
  *
- * <p>Each node counts the partitions that it leads. The active controller also counts the brokers
- * and the partitions without a leader. To obtain these totals for the cluster, sum over all nodes.
+ * <p>In gauges such as {@code tidemark.partitions}, each node counts the partitions that it leads.
+ * The active controller also counts the partitions without a leader, and is the only node that
+ * counts the brokers. To obtain the cluster's totals, sum these gauges over all nodes.
  */
 public final class TidemarkMetrics implements MeterBinder {
   private final Node node;

@@ -42,15 +42,16 @@ import org.jspecify.annotations.Nullable;
  * assertTrue(kit.state(ORDER, "order-1").isExpired());
  * }</pre>
  *
- * <p>A kit from {@link #of} runs several types, including their messages and external calls. It is
- * not thread-safe, and its {@code with} methods modify it. Its methods throw an {@link
- * IllegalArgumentException} for a type that was not passed to {@code of}.
+ * <p>A kit from {@link #of} runs one or more state machine types, including their messages and
+ * external calls. It is not thread-safe, and its {@code with} methods modify it. Its methods throw
+ * an {@link IllegalArgumentException} for a type that was not passed to {@code of}.
  *
- * <p>The static {@code simulate} methods test a single type with random commands. Each run sends 30
- * commands to one state machine on three replicas; every 20th run sends 150, and every 500th sends
- * 1,500. Meanwhile, nodes crash, are isolated, take snapshots and compact their logs, and time
- * jumps ahead so that timers fire. A run fails with an {@link AssertionError} that shows its seed
- * and steps if:
+ * <p>The static {@code simulate} methods test a single type with random commands. They perform
+ * 1,000 runs by default, each with its own random seed. A run sends 30 commands to one state
+ * machine on three replicas; every 20th run sends 150, and every 500th sends 1,500. Meanwhile,
+ * nodes crash, are isolated, take snapshots and compact their logs, and time jumps ahead so that
+ * timers fire. A run fails with an {@link AssertionError} that shows its seed and its last commands
+ * and faults if:
  *
  * <ul>
  *   <li>a condition that the test has declared for states or replies is violated, or any handler
@@ -63,7 +64,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>Every simulation draws new seeds. To reproduce a failure, set the system property {@value
- * #SEED}.
+ * #SEED} to the seed in the error message.
  */
 public final class MachineTestKit {
   /** The name of the system property that restricts simulations to one given seed. */

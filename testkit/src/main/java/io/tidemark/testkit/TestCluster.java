@@ -176,7 +176,7 @@ public abstract class TestCluster
   /**
    * Like {@link #createTopic(String, int)}, with settings for the topic.
    *
-   * @param configs topic settings by name, such as {@code cleanup.policy} or {@code retention.ms}
+   * @param configs topic settings by name, such as {@code cleanup-policy} or {@code retention-time}
    */
   public void createTopic(String topic, int partitions, Map<String, String> configs) {
     InProcessNodes.await(client().createTopic(topic, partitions, ids().size(), configs));

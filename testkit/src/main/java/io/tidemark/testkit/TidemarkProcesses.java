@@ -27,8 +27,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs an application's main class in one JVM per node, with the test's class path. It requires
- * Linux or macOS.
+ * Runs an application's main class in one JVM per node, with the test's class path, so that a test
+ * can kill, freeze and disconnect real processes. It requires Linux or macOS.
  *
  * <pre>{@code
  * TidemarkProcesses.threeNodes(Shop.class).withPort("shop.port")
@@ -39,9 +39,11 @@ import org.jspecify.annotations.Nullable;
  * kept in {@code target/tidemark-processes}. The processes exit with the test's JVM, even if that
  * JVM is killed. Each {@code with} method returns a new cluster that has not been started.
  *
- * <p>After a network partition, a pause or the loss of most nodes, a process that exits is
- * restarted, because the split brain resolver may have downed it. After any other unexpected exit,
- * every method that waits fails and shows the end of the node's log.
+ * <p>Once the test has partitioned the network, frozen a node with {@link #pause}, or killed at
+ * least half of the nodes, the split brain resolver may down any node that was running at that
+ * time. If such a node exits, it is restarted automatically. After any other unexpected exit,
+ * methods that wait for the cluster, such as {@link #awaitReady}, fail and show the end of the
+ * node's log.
  */
 public final class TidemarkProcesses extends TestCluster {
   /** Several JVMs start at the same time, perhaps on a busy machine. */

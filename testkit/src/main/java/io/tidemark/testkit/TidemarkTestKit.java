@@ -32,10 +32,10 @@ import org.jspecify.annotations.Nullable;
  * that has not been started. A node that the split brain resolver has downed is restarted
  * automatically.
  *
- * <p>By default, the nodes exchange records over Tidemark's own TCP connections instead of Akka's
- * remoting, as they do in production. A test that calls {@link #disconnect} or {@link #isolate}
- * must create the test kit with {@link #withNetworkFaults}, which sends the records through Akka's
- * remoting, whose test mode can drop messages.
+ * <p>By default, and as in production, the nodes exchange records over Tidemark's own TCP
+ * connections and not through Akka's remoting. A test that calls {@link #disconnect} or {@link
+ * #isolate} must create the test kit with {@link #withNetworkFaults}, which sends the records
+ * through Akka's remoting, whose test mode can drop messages.
  */
 public final class TidemarkTestKit extends TestCluster {
   private final TestNodeSettings settings;

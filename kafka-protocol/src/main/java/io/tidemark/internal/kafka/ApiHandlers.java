@@ -26,7 +26,7 @@ final class ApiHandlers {
   /**
    * Answers the requests of one API.
    *
-   * @param <S> what it needs to know of the sender
+   * @param <S> identifies the client that sent the request
    */
   interface Handler<T extends AbstractRequest, S> {
     void handle(T request, S sender, Consumer<AbstractResponse> answer);

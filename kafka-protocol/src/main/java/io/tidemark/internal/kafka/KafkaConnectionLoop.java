@@ -132,7 +132,10 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
             new SilentLogContext());
   }
 
-  /** False when there are too many connections already. */
+  /**
+   * Hands a new socket to the loop. Returns false if the loop is closed, or if too many sockets are
+   * already waiting to be registered.
+   */
   boolean offer(SocketChannel socket) {
     if (closed || !accepted.offer(socket)) {
       return false;

@@ -12,12 +12,16 @@ import java.util.concurrent.TimeUnit;
  * thread-safe.
  *
  * <p>{@link KafkaConnectionLoop} reserves each request's estimated size here, and postpones a
- * request that does not fit. The reservation lasts until the request completes, even if the client
- * disconnects, because the work continues. Very large requests are counted separately and run one
- * at a time, so that they cannot delay ordinary ones.
+ * request that does not fit. The reservation lasts until the request completes (but at most ten
+ * minutes), even if the client disconnects, because the work continues. Very large requests are
+ * counted separately and run one at a time, so that they cannot use up the memory of ordinary
+ * requests.
  */
 final class KafkaRequestMemoryLimiter {
-  /** A connection may always have one such request, for example a heartbeat. */
+  /**
+   * A request up to this size, such as a heartbeat, runs even when memory is exhausted, provided
+   * that its connection has no other request in flight.
+   */
   private static final int SMALL_BYTES = 8 << 10;
 
   /** Reservations expire, so that a bug that loses a response cannot block the port forever. */

@@ -26,7 +26,9 @@ import org.apache.kafka.common.requests.ProduceRequest;
  * for a partition that is missing from this node's metadata.
  */
 record PendingLeaderships(int brokerId, BrokerApi broker) {
-  /** A starting leader recovers its log, and writes its epoch. */
+  /**
+   * The longest wait for a new leader, which must first recover its log and store its leader epoch.
+   */
   private static final long START_NANOS = 5_000_000_000L;
 
   /** Another broker may have told the client of a partition that this one does not know yet. */

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
  * <p>A request's buffer is allocated as soon as its length arrives. The buffer pool can therefore
  * be filled by many healthy producers, but also by attackers who never send the rest. To tell them
  * apart, a request of up to 2 MiB gets two seconds to arrive while the pool is full. If a request
- * misses that deadline or is abandoned, nobody gets a grace period for a minute, so attackers
- * cannot take turns to block the port.
+ * misses that deadline or is abandoned, the grace period is suspended for all clients during the
+ * next minute, so attackers cannot take turns to block the port.
  */
 final class RequestArrivalGracePeriod {
   /** Twice what Kafka's producers send by default. */

@@ -39,7 +39,8 @@ final class RequestDeduplicator {
   private RequestDeduplicator() {}
 
   /**
-   * @throws InvalidRequestException when no part of the request can be left out
+   * @throws InvalidRequestException if the request repeats a write or a change, or has too many
+   *     entries for the length of its group ID
    */
   static void remove(ApiMessage request) {
     if (request instanceof FetchRequestData data) {

@@ -11,12 +11,14 @@ import java.util.function.LongPredicate;
  * by {@link PendingLeaderships}. Only the thread of {@link KafkaConnectionLoop} uses it.
  *
  * <p>If such a request were rejected, the client's next request could succeed before the retry and
- * reorder its records. The request therefore waits, and all later requests of the same connection
- * wait behind it. The limit on requests in flight per connection bounds the queues.
+ * reorder its records. The request therefore waits for up to five seconds, and all later requests
+ * of the same connection wait behind it. The limit on requests in flight per connection bounds the
+ * queues.
  */
 final class RequestsAwaitingLeadership {
   /**
-   * @param awaited see {@link PendingLeaderships#awaitedBy}
+   * @param awaited one predicate for each partition that is not ready. Given the nanoseconds waited
+   *     so far, it says whether to keep waiting
    */
   record Request(Deque<LongPredicate> awaited, long arrivedAt, Runnable handler) {
     private boolean isDue(long now) {

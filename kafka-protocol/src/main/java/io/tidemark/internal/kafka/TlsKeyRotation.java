@@ -10,9 +10,9 @@ import org.apache.kafka.common.network.ChannelBuilder;
 
 /**
  * Reloads the keystore and truststore of the Kafka listener when their files change, so that
- * certificates can be rotated without a restart. {@link KafkaConnectionLoop} calls it for each new
- * connection, and it checks at most once a second. If the new files are unreadable, the old keys
- * stay in use.
+ * certificates can be rotated without a restart. {@link KafkaConnectionLoop} calls this class for
+ * each new connection, but the files are checked at most once a second. If the new files are
+ * unreadable, the old keys stay in use.
  */
 final class TlsKeyRotation {
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -11,12 +11,14 @@ import java.util.function.Supplier;
 
 /**
  * The readiness check for Akka Management, which keeps a rolling restart from stopping the next
- * node before this one can stand in for it. It uses only local state, and answers immediately.
+ * node before this one can stand in for it. It contacts no other node.
  *
  * <p>A node is ready while it is registered with an active controller, is not fenced, and is not
  * waiting to become a voter in the controller quorum. In addition, it must have caught up once
  * since it started: its replicas must have been running and in sync, with their state machines and
- * the entities' journal loaded. A replica that falls behind later does not make the node unready.
+ * the entities' journal loaded. If tiered storage has removed records from its disk, it must also
+ * have found them in the object store. A replica that falls behind later does not make the node
+ * unready.
  */
 public final class ReadinessCheck implements Supplier<CompletionStage<Boolean>> {
   private final Node node;

@@ -42,9 +42,9 @@ import picocli.CommandLine.ParameterException;
 
 /**
  * Implements {@code tidemark node}, which runs a standalone node in the foreground until the
- * process is told to stop. It turns the options into configuration and starts an actor system. If
- * the node is downed or has to rejoin the cluster, the command starts a new actor system in the
- * same JVM.
+ * process is told to stop. It turns the options into configuration and starts an actor system. An
+ * actor system that was removed from its Akka cluster cannot join again. So if the node is downed,
+ * or has to rejoin for another reason, the command starts a new actor system in the same JVM.
  */
 @Command(
     name = "node",

@@ -4,7 +4,7 @@
  *
  * <p>The other commands are in subpackages: {@code admin} operates a running cluster over HTTP,
  * {@code log} inspects storage directories, {@code quorum} repairs the metadata of stopped nodes,
- * and {@code demo} shows a failover on a cluster from {@code local}. The module {@code benchmarks}
- * adds {@code bench} as a {@code Subcommand}.
+ * and {@code demo} shows a failover on node processes that the package {@code local} starts on this
+ * host. The module {@code benchmarks} adds {@code bench} as a {@code Subcommand}.
  */
 package io.tidemark.internal.cli;

@@ -25,9 +25,10 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
  * Translates topic settings between Kafka's names and units, such as {@code retention.ms}, and
  * Tidemark's, for the admin requests that create, configure or describe topics.
  *
- * <p>Values are validated with Kafka's types and ranges. Settings that have no effect in Tidemark
- * are accepted, so that existing tools keep working, and descriptions list them under {@code
- * tidemark.without.effect}.
+ * <p>Values are validated with Kafka's types and ranges. Kafka settings that have no effect in
+ * Tidemark, such as {@code segment.ms}, are accepted so that existing tools keep working. If a
+ * topic sets any of them, its DescribeConfigs response names them in an extra, read-only entry
+ * called {@code tidemark.without.effect}.
  */
 final class KafkaTopicConfigs {
   /** Not a setting, but a notice that lists the topic's own settings that change nothing. */

@@ -38,7 +38,8 @@ import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 /**
  * Handles the Kafka admin requests that list, set and delete users' SASL/SCRAM credentials
  * (KIP-554). The controller stores the credentials in the cluster metadata, so they apply to all
- * nodes. Users from {@code tidemark.kafka.users} are listed, but cannot be changed in this way.
+ * nodes. Users that are defined in the node's setting {@code tidemark.kafka.users} are listed, but
+ * cannot be changed in this way.
  */
 public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) {
 

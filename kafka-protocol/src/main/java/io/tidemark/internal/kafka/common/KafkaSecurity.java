@@ -32,6 +32,7 @@ import org.apache.kafka.common.utils.Time;
  * @param truststore the path of the file against which client certificates are verified, or empty
  *     if clients need no certificate
  * @param users the SASL passwords by user name, or empty to disable logins with a password
+ * @param oauth the settings for logins with an OAuth bearer token
  */
 public record KafkaSecurity(
     String keystore,

@@ -18,7 +18,8 @@ import java.util.regex.Pattern;
 /**
  * The validated settings of a node's listener for Kafka clients, read from {@code tidemark.kafka}.
  * Unless {@code allow-insecure} is on, validation rejects a listener that other hosts could use
- * without authentication, or that would bypass the security of the node's other ports.
+ * without authentication, or that lacks authentication although the node's other ports require it.
+ * If the other ports use TLS, so must a listener that other hosts can reach.
  *
  * @param port the port to listen on, or 0 to disable the listener
  * @param host the address to listen on

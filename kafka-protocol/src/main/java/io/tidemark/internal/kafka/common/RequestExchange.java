@@ -3,8 +3,9 @@ package io.tidemark.internal.kafka.common;
 import org.apache.kafka.common.network.Send;
 
 /**
- * Carries the outcome of one Kafka request from its handler to the network thread, which keeps the
- * exchanges of each connection in request order.
+ * Carries the outcome of one Kafka request from its handler to the thread that serves the clients'
+ * connections. Requests can complete in any order, so that thread queues one exchange per request,
+ * and sends the responses of each connection in request order.
  *
  * <p>The handler completes the exchange exactly once, from any thread: with a response, without a
  * response (for {@code acks=0}), or by asking for the connection to be closed.

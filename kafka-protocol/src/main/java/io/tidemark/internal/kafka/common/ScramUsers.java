@@ -13,9 +13,10 @@ import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
 /**
- * Supplies Kafka's SASL/SCRAM server code with the credentials of a user who logs in. Users from
- * {@code tidemark.kafka.users} take precedence. All others are looked up in the current cluster
- * metadata, so changes made with Kafka's admin API apply without a restart.
+ * Supplies Kafka's SASL/SCRAM server code with the credentials of a user who logs in. Users that
+ * are defined in the node's setting {@code tidemark.kafka.users} take precedence. All others are
+ * looked up in the current cluster metadata, so changes made with Kafka's admin API apply without a
+ * restart.
  */
 final class ScramUsers extends CredentialCache {
   private final Map<String, Cache<ScramCredential>> byMechanism = new HashMap<>();

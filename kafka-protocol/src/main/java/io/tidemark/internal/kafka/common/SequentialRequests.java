@@ -8,8 +8,9 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
- * Runs the asynchronous steps of one Kafka admin request, such as one step per topic to create, one
- * at a time, and then builds the response. If all steps were started at once, a large request could
+ * Sends the internal requests into which a handler has split one Kafka request, one at a time, and
+ * then builds the response. For example, CreateTopics needs one request to the controller per
+ * topic. Each of these is called a step. If all steps were started at once, a large request could
  * fill the controller's or a coordinator's queue and crowd out the cluster's own traffic.
  */
 public final class SequentialRequests {

@@ -35,8 +35,8 @@ import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
  * group.protocol=consumer} (KIP-848) join a group and receive their partitions.
  *
  * <p>The group coordinator on this node computes the assignments. If a consumer subscribes with a
- * regular expression, this class matches it against the topics that the consumer may describe, and
- * passes the result to the coordinator.
+ * regular expression, this class matches it against the topics for which the consumer has the
+ * DESCRIBE permission, except internal topics, and passes the result to the coordinator.
  */
 public final class ConsumerHeartbeatRequests {
   /** In this protocol the broker chooses the session timeout. This is Kafka's default. */

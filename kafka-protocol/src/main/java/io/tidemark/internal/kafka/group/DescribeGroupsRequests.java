@@ -48,8 +48,9 @@ import org.apache.kafka.common.requests.DescribeGroupsResponse;
 /**
  * Handles the two Kafka requests that describe a consumer group's members and assignments, using
  * data from the group coordinator on this node. DescribeGroups works for every group, including
- * groups of Tidemark's own consumers. ConsumerGroupDescribe works only for groups that use {@code
- * group.protocol=consumer} (KIP-848); for other groups, clients fall back to DescribeGroups.
+ * groups of Tidemark's own consumers. ConsumerGroupDescribe works only for groups with members that
+ * use {@code group.protocol=consumer} (KIP-848); for other groups, clients fall back to
+ * DescribeGroups.
  */
 public final class DescribeGroupsRequests {
   /** Before this version, an unknown group is no error (KIP-1043). */

@@ -24,9 +24,10 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * <p>It reads the partitions one at a time, so that the response stays within its total size limit
  * (KIP-74). If they return less than {@code fetch.min.bytes}, it waits until a partition has new
- * records, and reads that partition again. It responds without waiting if there is an error, or if
- * a size limit has already cut a partition's records short. When the memory for client buffers is
- * scarce, it responds early with fewer records.
+ * records, and reads that partition again, until {@code fetch.max.wait.ms} (at most 30 seconds) has
+ * passed. It responds without waiting if there is an error, or if a size limit has already cut a
+ * partition's records short. When the memory for client buffers is scarce, it responds early with
+ * fewer records.
  *
  * <p>Invariant: at most one read or wait is outstanding, so the fields need no locking, whichever
  * thread delivers the result.

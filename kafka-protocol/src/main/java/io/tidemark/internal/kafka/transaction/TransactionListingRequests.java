@@ -40,7 +40,7 @@ import org.apache.kafka.common.requests.ListTransactionsResponse;
 /**
  * Handles Kafka's ListTransactions and DescribeTransactions admin requests (KIP-664) by querying
  * the transaction coordinators on this node. The results include only the transactional IDs and
- * topics that the client may describe.
+ * topics for which the client has the DESCRIBE permission.
  */
 public final class TransactionListingRequests {
   private final int brokerId;

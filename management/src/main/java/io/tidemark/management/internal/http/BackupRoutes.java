@@ -17,19 +17,20 @@ import java.util.regex.Pattern;
  * The HTTP endpoints with which the dashboard and the command line take, list, verify and restore
  * backups.
  *
- * <p>These tasks can outlast any HTTP timeout, so they run on the active controller. Each response
- * returns the task's ID and progress, and the caller polls until the task is done. The serving node
- * keeps no state, so the caller can continue polling on any node.
+ * <p>These tasks can outlast any HTTP timeout, so the active controller runs them in the
+ * background. Each response returns the task's ID and progress, and the caller polls until the task
+ * is done. The serving node keeps no state, so the caller can continue polling on any node.
  */
 final class BackupRoutes {
   private static final String ID = "\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}";
   private static final Pattern AFTER = Pattern.compile(ID + "(_\\d{1,18}){2}");
 
   /**
-   * Until it is done, the caller repeats its request with {@code task} and {@code after}.
+   * The progress of a task. Until the task is done, the caller repeats its request with the
+   * returned {@code task} and {@code after} as parameters.
    *
-   * @param backups those that no earlier answer had
-   * @param check null unless a check is done
+   * @param backups the backups that no earlier response has listed
+   * @param check the result of a finished verification, or null
    */
   record TaskResponse(
       UUID task,

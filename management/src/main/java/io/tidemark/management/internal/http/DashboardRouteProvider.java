@@ -17,6 +17,12 @@ import java.util.regex.Pattern;
 /**
  * Adds the dashboard to Akka Management's routes, and decides who may use it. Akka Management
  * creates this class by name from {@code akka.management.http.routes.tidemark}.
+ *
+ * <p>The management port is often open to the network for health checks, which must not expose the
+ * application's data. If {@code tidemark.management.password} is set, every visitor must supply it.
+ * Without a password but with {@code tidemark.management.principal}, visitors see the cluster's
+ * status, but cannot read records or change anything. With neither, the dashboard is served only on
+ * a loopback address, and only if the node uses neither TLS nor {@code tidemark.security.secret}.
  */
 public final class DashboardRouteProvider implements ManagementRouteProvider {
   private static final String PRINCIPAL = "tidemark.management.principal";

@@ -132,7 +132,10 @@ public final class DashboardRoutes {
             });
   }
 
-  /** Every request that is not a GET passes through here, so a new route cannot miss its line. */
+  /**
+   * Writes the audit log. Every API request other than a GET passes through here, so that a new
+   * endpoint is audited automatically.
+   */
   private void audit(String name, HttpRequest request, StatusCode status) {
     String method = request.method().value();
     String subject = caller.user() + " at the dashboard: " + method;

@@ -29,7 +29,7 @@ import java.util.concurrent.CompletionStage;
  * The HTTP endpoints with which an operator inspects an Akka Persistence entity in the replicated
  * journal. One returns a page of the entity's events and its durable state, without deserializing
  * them or starting the entity. The other makes a projection or an outbox skip an event on which it
- * keeps failing.
+ * keeps failing, and also works for the outbox of a state machine type.
  */
 final class EntityHistory {
   private static final int MAX_EVENTS = 100;

@@ -17,8 +17,9 @@ import java.util.function.BiConsumer;
  * them on the server.
  *
  * <p>A state machine's ID can take 9,000 bytes when percent-encoded, but Akka HTTP by default
- * limits a URI to 2 KiB, and the server's settings belong to the application. In Base64, the same
- * ID takes at most 4,000 bytes, which fits the default limit of 8 KiB for a header.
+ * limits a URI to 2 KiB, and Tidemark cannot raise that limit because the application configures
+ * the server. In Base64, the same ID takes at most 4,000 bytes, which fits the default limit of 8
+ * KiB for a header.
  */
 public final class HeaderParameters {
   /**

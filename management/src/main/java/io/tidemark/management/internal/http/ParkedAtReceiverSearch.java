@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  *
  * <p>The sender regards such a message as delivered. Without this search, an operator looking at a
  * stuck order would not see that its message to the payment state machine is failing. The search
- * asks only partitions that report parked messages and that the operator may read.
+ * asks up to 64 partitions that report parked messages and that the operator may read.
  */
 final class ParkedAtReceiverSearch {
   private static final int MAX_PARTITIONS = 64;

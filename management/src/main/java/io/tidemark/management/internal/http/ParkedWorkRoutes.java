@@ -23,10 +23,10 @@ import java.util.regex.Pattern;
  * and messages of state machines that have failed and are kept for a later retry. An operator can
  * act on one item, or on all items that failed for the same cause.
  *
- * <p>A cause can have many thousands of items, so each request handles one page and returns a
- * cursor, and the dashboard or the command line repeats the request until the cursor is empty. Each
- * item is changed by its own command, which the leader ignores if the item has since succeeded or
- * failed for another reason.
+ * <p>One failure, such as an outage of a payment API, can park many thousands of items, so each
+ * request handles one page and returns a cursor, and the dashboard or the command line repeats the
+ * request until the cursor is empty. Each item is changed by its own command, which the leader
+ * ignores if the item has since succeeded or failed for another reason.
  */
 final class ParkedWorkRoutes {
   /** A page continues in the next partition until it has this many items. */

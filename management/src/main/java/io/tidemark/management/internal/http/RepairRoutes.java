@@ -14,10 +14,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
 
 /**
- * The HTTP endpoints for administrative changes to the cluster, such as draining a node, changing
- * the controller quorum's voters, deleting records, or forcing an unclean election for partitions
- * whose data is lost. They let an operator carry out the fixes that {@code tidemark status}
- * recommends. Most check the caller's ACLs and forward a request to the active controller.
+ * The HTTP endpoints for administrative changes to the cluster, such as moving all replicas off a
+ * node (draining it), changing the controller quorum's voters, deleting records, or forcing an
+ * unclean election for partitions whose data is lost. They let an operator carry out the fixes that
+ * {@code tidemark status} recommends. Most check the caller's ACLs and forward a request to the
+ * active controller.
  */
 final class RepairRoutes {
   private static final int MAX_ELECTIONS = 500;
@@ -40,7 +41,10 @@ final class RepairRoutes {
         .thenApply(it -> Map.of("level", ((ControllerResponse.LevelRaised) it).level()));
   }
 
-  /** Elects leaders for some lost partitions. The caller repeats it until it is done. */
+  /**
+   * Forces unclean elections for up to 500 partitions in which no replica is known to have the
+   * committed records. The caller repeats the request until the response says {@code done}.
+   */
   static CompletionStage<Map<String, Object>> acceptLoss(ApiRequest apiRequest) {
     MetadataImage image = apiRequest.node().broker().image();
     List<PartitionId> lost =

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Registers Micrometer gauges for the space that the replicated journal of Akka Persistence
- * entities uses on this node: the bytes of live records, the bytes of deleted records that
- * compaction has not yet removed, and the size of the in-memory index.
+ * entities uses on this node: the bytes of deleted records that the last compaction pass left on
+ * disk, the bytes of all other records, and the size of the in-memory index.
  */
 public final class JournalMeters {
   private final Node node;

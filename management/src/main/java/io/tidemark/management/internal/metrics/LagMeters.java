@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 /**
  * Registers Micrometer meters for consumer lag and replication lag. To avoid duplicates across the
  * cluster, a node reports only the consumer groups that it coordinates and the followers of the
- * partitions that it leads. It also counts the records that its own replicas have truncated to
- * match their leaders.
+ * partitions that it leads. Of those groups, only the 500 with the largest lag are reported. It
+ * also counts the records that its own replicas have truncated to match their leaders.
  */
 public final class LagMeters {
   /**

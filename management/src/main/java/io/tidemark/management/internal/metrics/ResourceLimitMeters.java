@@ -16,9 +16,10 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Registers Micrometer gauges for Tidemark's heap usage on this node, by purpose and by owner (such
- * as a topic), and for the used fraction of each capacity limit. They let an operator add capacity
- * before a limit is reached and requests are rejected.
+ * Registers Micrometer gauges for Tidemark's heap usage on this node, by purpose (such as requests
+ * or indexes) and by owner (such as a topic), and for the used fraction of each of Tidemark's
+ * capacity limits, such as its memory budget. They let an operator add capacity before a limit is
+ * reached and requests are rejected.
  */
 public final class ResourceLimitMeters {
   /** The owners with their own time series in each category. Smaller owners share one series. */

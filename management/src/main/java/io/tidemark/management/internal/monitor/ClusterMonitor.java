@@ -33,12 +33,12 @@ import java.util.function.Consumer;
 
 /**
  * Provides the cluster-wide status that one node's dashboard, metrics and {@code tidemark status}
- * show. This extension is thread-safe.
+ * show. This Akka extension is thread-safe.
  *
  * <p>It collects a report from every node, combines the reports with the local metadata, and
  * diagnoses problems. It needs no controller, so it also works during an outage. It polls every
- * five seconds, proportionally less often above a thousand partitions, and additionally whenever
- * the status is requested.
+ * five seconds, or proportionally less often if the cluster has more than a thousand partitions. A
+ * request for the status also causes a poll, unless one is running or began within the last 300 ms.
  */
 public final class ClusterMonitor implements Extension {
   private static final Duration INTERVAL = Duration.ofSeconds(5);
@@ -56,7 +56,10 @@ public final class ClusterMonitor implements Extension {
         }
       };
 
-  /** The result of one round of monitoring. */
+  /**
+   * The result of polling all nodes once: their reports, the lag of the consumer groups, and the
+   * diagnosis.
+   */
   public record Snapshot(ClusterView view, List<GroupLag> groups, ClusterStatusReport status) {}
 
   private final Node node;

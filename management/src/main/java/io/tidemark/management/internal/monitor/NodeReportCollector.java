@@ -24,8 +24,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Asks every node for its status report, and combines the answers into the {@link ClusterView} on
- * which the dashboard and the metrics are based. This class is thread-safe.
+ * Asks every node for a report on its replicas, disk, consumer groups and state machines, and
+ * combines the answers into the {@link ClusterView} on which the dashboard and the metrics are
+ * based. This class is thread-safe.
  *
  * <p>A slow or dead node must not delay the status. The collector therefore waits only 300 ms for
  * other nodes before it uses their previous results, and keeps at most one request in flight to
@@ -41,7 +42,10 @@ final class NodeReportCollector implements NodeObserver {
   private final Map<UUID, Link> links = new ConcurrentHashMap<>();
   private final Set<UUID> ended = ConcurrentHashMap.newKeySet();
 
-  /** The requests to one incarnation of a node. */
+  /**
+   * Requests reports from one node, and keeps the last result. A restarted node gets a new
+   * instance.
+   */
   private final class Link {
     private final SingleFlight<NodeObservation> request;
     private volatile NodeObservation last = NodeObservation.without(Contact.AWAITED);

@@ -17,6 +17,7 @@ import java.util.UUID;
  *
  * @param self the ID of the observing node
  * @param controller the ID of the active controller, or -1 if none is known
+ * @param peers by node ID, each node's report or the reason why there is none
  * @param wallClockMs the time of the view, in milliseconds since the epoch
  */
 public record ClusterView(

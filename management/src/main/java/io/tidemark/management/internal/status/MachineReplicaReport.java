@@ -10,7 +10,7 @@ import io.tidemark.machine.internal.core.MachinesStatus;
  * @param loaded whether the replica has loaded its state from the log, so that it could take over
  *     as leader immediately
  * @param silentMs the time since the replica's thread last updated its status; a large value
- *     suggests a blocked handler
+ *     suggests that one of the application's command or event handlers is blocking that thread
  */
 public record MachineReplicaReport(
     PartitionId partition, boolean leads, boolean loaded, long silentMs, MachinesStatus state) {}

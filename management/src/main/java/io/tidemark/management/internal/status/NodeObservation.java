@@ -12,7 +12,8 @@ import java.util.Map;
  *
  * @param report null unless the node has answered
  * @param replicas the report's replicas, indexed by partition
- * @param clockAheadMs how far that node's clock is ahead of the local clock
+ * @param clockAheadMs how far that node's clock is ahead of the local clock, or 0 if they differ by
+ *     less than three seconds
  */
 public record NodeObservation(
     Contact contact,

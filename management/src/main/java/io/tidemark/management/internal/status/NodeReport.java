@@ -18,8 +18,8 @@ import java.util.Set;
  * @param loaded the state machine and journal partitions whose state the node has loaded, so that
  *     it could lead them immediately
  * @param hasOutdatedVoters whether the node's setting {@code tidemark.controller.voters} lists none
- *     of the other active nodes, so that the node might not find its cluster again after losing its
- *     disk
+ *     of the other nodes that are in service, so that the node might not find its cluster again
+ *     after losing its disk
  */
 public record NodeReport(
     long uptimeMs,

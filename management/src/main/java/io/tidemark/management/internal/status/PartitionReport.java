@@ -14,7 +14,7 @@ import java.util.Optional;
  * when an operator inspects it. It combines the leader and ISR from the metadata with each
  * replica's offsets and leader epochs, which reveals where a replica lags or has diverged.
  *
- * @param leader −1 for none
+ * @param leader the ID of the leader's node, or −1 if there is no leader
  * @param events recent elections, ISR changes and truncations, newest first
  */
 public record PartitionReport(

@@ -15,16 +15,19 @@ import java.util.function.Predicate;
  * One row of the dashboard's partition table, with the partition's leader and the offsets and ISR
  * membership of each replica. Offsets are -1 if the replica's node has not reported them.
  *
- * @param leader −1 for none
+ * @param leader the ID of the leader's node, or −1 if there is no leader
+ * @param epoch the leader epoch
  */
 public record PartitionRow(
     String topic, int partition, int leader, int epoch, List<Replica> replicas) {
   private static final int IN_SYNC = 2;
 
   /**
-   * @param lag records of the leader that it lacks
+   * One replica of the partition.
+   *
+   * @param lag how many of the leader's records the replica lacks, or −1 if unknown
    * @param failed whether its log has failed or is damaged
-   * @param joining whether a move adds it
+   * @param joining whether a reassignment is adding the replica
    */
   public record Replica(
       int node,

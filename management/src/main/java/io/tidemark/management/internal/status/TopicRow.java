@@ -29,10 +29,12 @@ public record TopicRow(
     long offsets,
     Settings settings) {
   /**
-   * @param retentionBytes of each partition; −1 for no limit
-   * @param retentionMs −1 for no limit
-   * @param own those that were set for this topic
-   * @param all these, and the defaults
+   * The topic's configuration.
+   *
+   * @param retentionBytes the size limit of each partition, or −1 for no limit
+   * @param retentionMs how long records are kept, or −1 for no limit
+   * @param own the settings that were set explicitly for this topic
+   * @param all the explicit settings together with the defaults
    */
   public record Settings(
       boolean compacted,

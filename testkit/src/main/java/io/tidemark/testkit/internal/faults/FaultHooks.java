@@ -13,11 +13,12 @@ import java.util.function.UnaryOperator;
 /**
  * Applies the faults that a test has requested inside a node's JVM, for example by blocking a disk
  * write or shifting the clock. {@link FaultHookTransformer} inserts calls of these methods into the
- * JDK and Akka. The hooks also count disk flushes and actor messages for benchmarks.
+ * JDK, Akka and the application. The hooks also count disk flushes and actor messages for
+ * benchmarks.
  *
- * <p>Because JDK classes call it, the bootstrap class loader loads this class on its own. It must
- * therefore depend only on the JDK, have no nested classes, and be public even for callers in this
- * package.
+ * <p>Because JDK classes call it, this class is loaded by the bootstrap class loader, which sees no
+ * other Tidemark class. It must therefore depend only on the JDK, have no nested classes, and be
+ * public even for callers in this package.
  */
 public final class FaultHooks {
   static final String FLUSH_DELAY_MS = "flush-delay-ms";

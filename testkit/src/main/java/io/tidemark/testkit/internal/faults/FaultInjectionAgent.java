@@ -27,8 +27,9 @@ import java.util.jar.Manifest;
  *
  * <p>At startup, it installs {@link FaultHookTransformer}, which inserts hooks into disk, network
  * and clock calls. It then polls the file in which the test's {@link NodeFaults} lists the active
- * faults, and passes the faults to those hooks ({@link FaultHooks}). On request, it also reports
- * whether the node is ready, and halts the JVM when the test's process exits.
+ * faults, and passes the faults to those hooks ({@link FaultHooks}). It also answers the test's
+ * queries whether the node is ready. Optionally, it halts the JVM when the test's process exits, so
+ * that no node is left behind.
  */
 public final class FaultInjectionAgent {
   /** The key for the PID of the parent process, whose exit halts this JVM. */

@@ -74,7 +74,10 @@ public record ApplicationLaunchSpec(
     return new ApplicationLaunchSpec(main, arguments, jvmOptions, ports, name, release);
   }
 
-  /** Java ignores a missing entry, so the test would run its own classes instead. */
+  /**
+   * Sets the class path entries of another release. They must exist, because the JVM would ignore a
+   * missing entry and silently run the test's own classes instead.
+   */
   public ApplicationLaunchSpec withRelease(Path... entries) {
     for (Path entry : entries) {
       if (!Files.exists(entry)) {

@@ -27,13 +27,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the application under test as a cluster with one JVM per node, on behalf of {@code
- * TidemarkProcesses}. This class is thread-safe.
+ * Runs the application under test as a cluster with one JVM per node, on behalf of the public test
+ * kit {@code TidemarkProcesses}. This class is thread-safe.
  *
  * <p>It gives each node its ID, ports and storage directory through system properties, and installs
- * the fault injection agent. Like a process supervisor in production, it restarts a node that the
- * split-brain resolver may have downed after an injected fault. Any other exit that the test has
- * not requested makes {@link #check} fail.
+ * a Java agent through which the test injects faults such as network partitions. Like a process
+ * supervisor in production, it restarts a node that the split-brain resolver may have downed after
+ * an injected fault. Any other exit that the test has not requested makes {@link #check} fail.
  */
 public final class ApplicationNodes {
   public static final String HOST = "127.0.0.1";

@@ -24,8 +24,8 @@ import java.util.stream.IntStream;
  * benchmarks and the demo can cause real process failures.
  *
  * <p>Nodes have the IDs 1 to {@link #count}. Each keeps its loopback ports, storage directory and
- * log file across restarts. A node runs either {@code tidemark node}, in a rack of its own, or an
- * application's main class.
+ * log file across restarts. A node runs either an application's main class or the standalone
+ * command {@code tidemark node}. In the second case, each node gets a different rack name.
  */
 public final class NodeProcesses implements AutoCloseable {
   private static final int CONNECT_MILLIS = 1000;

@@ -23,8 +23,9 @@ import java.util.Set;
  * event or other value that a test run has recorded. This class verifies all lines with the current
  * code, and then appends new samples.
  *
- * <p>Existing lines are never changed. A state machine type's samples are appended only if they
- * contain a new version or class, so timestamps and random IDs do not modify the file in every run.
+ * <p>Existing lines are never changed. A state machine type's samples are appended only if the type
+ * has a new schema version or they contain a class that the file lacks, so timestamps and random
+ * IDs do not modify the file in every run.
  */
 public final class SampleFile {
   /**

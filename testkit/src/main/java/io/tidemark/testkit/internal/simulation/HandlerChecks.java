@@ -24,9 +24,10 @@ import java.util.stream.Collectors;
  *
  * <p>A handler must not throw, mutate the state that it receives, or violate an invariant that the
  * test has declared. Applying the same event to the same state must always give the same result,
- * because replicas would otherwise diverge. To expose hidden inputs, some events are applied again
- * in other time zones and with other iteration orders of {@code Set.of}. In an upgrade test, the
- * old and the new release must also agree on each event's result.
+ * because replicas would otherwise diverge. To detect event handlers that depend on the current
+ * date or on the JVM, some events are applied again in other time zones and with other iteration
+ * orders of {@code Set.of}. In an upgrade test, the old and the new release must also agree on each
+ * event's result.
  */
 final class HandlerChecks<S> {
   private static final int MAX_REPEATED = 20;
@@ -41,7 +42,10 @@ final class HandlerChecks<S> {
   /** Null unless the test records samples. */
   SampleRecorder<S> samples;
 
-  /** Null for the newest release, which must read everything. */
+  /**
+   * In an upgrade test, the checks of the newer release, which must be able to read all that this
+   * release writes. Null if this is the newer or only release.
+   */
   private final HandlerChecks<?> newer;
 
   /** The contents of each state when it was first seen. */

@@ -19,12 +19,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Executes a {@code MachineSimulation} test for one random seed. Three clients send random commands
- * to a single state machine on a simulated cluster that suffers crashes and network faults.
- * Afterwards, every replica must have the state that results from replaying all committed events.
+ * Executes the test kit's randomized test of a state machine type ({@code MachineSimulation}) for
+ * one random seed. Three clients send random commands to a single state machine on a simulated
+ * cluster that suffers crashes and network faults. Afterwards, every replica must have the state
+ * that results from replaying all committed events.
  *
  * <p>If the test supplies an older release of the state machine type, nodes are also upgraded and
- * rolled back at random. The two releases are then compared event by event instead.
+ * rolled back at random. The final replay is then omitted. Instead, whenever the older release
+ * applies an event, the newer release must compute the same state from it.
  *
  * @param <S> type of the state
  */

@@ -6,8 +6,8 @@ import java.util.function.ObjLongConsumer;
 /**
  * Executes the test kit's randomized test of a state machine type ({@code MachineSimulation}) for
  * many random seeds. Each seed gives one run, which sends random commands to a simulated cluster
- * that suffers crashes and network faults. If a run fails, the error includes the last simulated
- * steps, and the seed with which to reproduce them.
+ * that suffers crashes and network faults. If a run fails, the error includes the last commands and
+ * faults, and the seed with which to reproduce them.
  *
  * @param <S> type of the state
  */

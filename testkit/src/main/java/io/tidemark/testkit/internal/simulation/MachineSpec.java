@@ -9,12 +9,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The immutable configuration of a {@code MachineSimulation} test: the state machine type, the
- * generators of random commands and queries, and the invariants to check. An upgrade test has one
- * instance for each release of the application.
+ * The immutable configuration of the test kit's randomized test of a state machine type ({@code
+ * MachineSimulation}): the state machine type, the generators of random commands and queries, and
+ * the invariants to check. An upgrade test has one instance for each release of the application.
  *
  * @param queries generates queries, or is null to use every query class that has no fields
- * @param system provides the application's Akka serializers, or is null if only JSON is used
+ * @param system provides the application's Akka serializers, or is null if all classes use
+ *     Tidemark's built-in JSON serialization
  * @param <S> the type of the state
  */
 public record MachineSpec<S>(

@@ -144,8 +144,9 @@ public final class ModelApplication {
   }
 
   /**
-   * A long series of timers outlasts {@link #finish}. Following it costs too much for each seed, so
-   * that happens only when the rules fail.
+   * Checks the test's rules at the end of a run. A long chain of timers may not have ended by then,
+   * and running it for every seed would be too slow. So further timers run only if the rules fail,
+   * and if the chain then ends, the rules are checked again.
    */
   public void checkAtEnd(Runnable rules) {
     try {

@@ -29,10 +29,10 @@ import java.util.function.ObjLongConsumer;
  * Simulates three nodes that replicate one partition of a state machine type, together with the
  * network between them and their clients.
  *
- * <p>The test kit uses it to expose an application's handlers to failover and recovery. At random,
- * it crashes or isolates nodes, changes the leader, compacts the logs, and drops, delays or
- * duplicates messages. All choices come from one seeded random number generator, so a run can be
- * reproduced.
+ * <p>The test kit uses it to expose an application's handlers to failover and recovery. While
+ * faults are enabled, it randomly crashes or isolates nodes, changes the leader, compacts the logs,
+ * and drops, delays or duplicates messages. All choices come from one seeded random number
+ * generator, so a run can be reproduced.
  */
 public final class ModelCluster {
   private static final long CALL_NANOS = 30_000 * MS;

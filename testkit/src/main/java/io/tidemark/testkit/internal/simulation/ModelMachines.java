@@ -121,7 +121,10 @@ public final class ModelMachines<S> {
     return states().getOrDefault(id, checks.logic.empty());
   }
 
-  /** It replays the logs and takes no time, so all types show the same instant. */
+  /**
+   * Computes the states by replaying the committed events. No virtual time passes, so the states of
+   * all types belong to the same instant.
+   */
   public SortedMap<String, S> states() {
     for (ModelCluster cluster : partitions) {
       long end = cluster.partition.end();

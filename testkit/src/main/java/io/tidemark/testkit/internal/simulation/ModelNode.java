@@ -30,9 +30,9 @@ import java.util.function.Supplier;
  * runtime, in which {@link Standby} reads the log's committed records and {@link MachineHost}
  * executes the state machines.
  *
- * <p>This class takes the place of the enclosing actor, and performs the runtime's I/O against an
- * in-memory {@link ModelLog} and a simulated network. A simulated crash discards the runtime but
- * keeps the log.
+ * <p>This class takes the place of the actor that hosts this runtime on a real node, and performs
+ * the runtime's I/O against an in-memory {@link ModelLog} and a simulated network. A simulated
+ * crash discards the runtime but keeps the log.
  */
 final class ModelNode {
   /** The wall clock at the start of each run: the first day of 2030. */

@@ -20,8 +20,10 @@ import scala.jdk.javaapi.CollectionConverters;
  * detect mutated or diverging states, and shows them in failure messages.
  *
  * <p>It reads fields by reflection, because the application's serializer, {@code equals} or {@code
- * toString} could hide a difference. Transient fields and lazy values are ignored, and sets and
- * maps are sorted.
+ * toString} could hide a difference. Transient fields and the lazy values of Scala and Kotlin are
+ * ignored, and sets and maps are sorted. Classes of the JDK, Scala and Akka that are not containers
+ * are rendered with {@code toString}, and a class for which the application has registered a
+ * converter is rendered in its converted form.
  */
 public final class ObjectDump {
   private static final ClassValue<List<Field>> FIELDS =

@@ -18,12 +18,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Holds one version of an application's state machine type for all seeds of a simulation test. An
- * upgrade test has two instances, for the old and the new code.
+ * Holds one version of an application's state machine type for all runs of a simulation test, each
+ * of which has its own random seed. An upgrade test has two instances, for the old and the new
+ * code.
  *
- * <p>Besides the handlers and serializers, it keeps what must outlive a single seed: the first
- * result of applying each event to a state, which reveals nondeterministic handlers, and the test's
- * invariants that no command or query has exercised yet.
+ * <p>Besides the handlers and serializers, it keeps what must outlive a single run. It remembers
+ * the first result of applying an event to a state, so that a different result later reveals a
+ * nondeterministic handler. It also tracks the test's invariants that no command or query has
+ * exercised yet, so that a test cannot pass without checking them.
  */
 final class ReleaseUnderTest<S> {
   private static final int MAX_RESULT_CHARS = 10_000_000;
@@ -39,7 +41,10 @@ final class ReleaseUnderTest<S> {
   private final CodecContext codec;
   private final List<?> plainQueries;
 
-  /** Kept between runs, because a clock may stand still during one. */
+  /**
+   * Kept between runs, because one run can be so short that a handler that reads the system clock
+   * always sees the same time.
+   */
   private final Map<Input, String> results = new HashMap<>();
 
   private long resultChars;

@@ -24,9 +24,9 @@ import picocli.CommandLine.Parameters;
  * Implements {@code tidemark machine}, with which operators inspect and repair replicated state
  * machines through a node's HTTP management port.
  *
- * <p>It shows a state machine's state and history, and sends commands that the application has
- * declared for operators. It also lists, retries or discards parked work, that is, timers, messages
- * and external calls that have failed and are kept until they succeed or are discarded.
+ * <p>It shows a state machine's state and history, and sends commands that the application allows
+ * operators to send. It also lists, retries or discards parked work, that is, timers, messages and
+ * external calls that have failed and are kept until they succeed or are discarded.
  */
 @Command(
     name = "machine",

@@ -22,7 +22,8 @@ import picocli.CommandLine.Option;
  * port and shows the progress.
  *
  * <p>Further options cancel a restore, resume the timers and other side effects that are paused
- * after a restore, or accept the loss of partitions instead of restoring them.
+ * after a restore, or let partitions whose in-sync replicas are all lost continue with whatever
+ * records are left, instead of restoring them.
  */
 @Command(
     name = "restore",

@@ -14,8 +14,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Owns a demo's directory and node processes, and removes them however the demo ends, including by
- * Ctrl-C. After a failure it keeps the nodes' logs.
+ * Owns the directory and the node processes of {@code tidemark demo}, and stops the processes when
+ * the demo ends, even by Ctrl-C. It also deletes the directory, unless the user chose it with
+ * {@code --dir}. After a failure, the nodes' console output is kept for diagnosis.
  */
 public final class DemoEnvironment {
   private final Path dir;

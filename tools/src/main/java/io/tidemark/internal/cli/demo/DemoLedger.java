@@ -11,7 +11,8 @@ import java.util.zip.CRC32C;
  * thread-safe.
  *
  * <p>It also measures the longest stall, a period in which a partition had outstanding records but
- * acknowledged none. The demo reports that as the failover time.
+ * acknowledged none. Once a node has been killed, only the time after the kill counts. The demo
+ * reports that as the failover time.
  */
 final class DemoLedger {
   private final long[] hashes;

@@ -13,8 +13,10 @@ import java.util.TreeMap;
 
 /**
  * Implements {@code tidemark demo --diverge}, which shows how replicas truncate uncommitted records
- * after a leader crash. {@link DivergenceTimeline} drives the cluster, and this class draws the
- * three logs after each step and prints the final checks.
+ * after a leader crash. {@link DivergenceTimeline} takes a cluster through a fixed series of steps,
+ * such as killing the leader. This class draws the three replicas' logs after each step, and
+ * finally prints whether they are identical and whether any acknowledged or consumed record was
+ * lost.
  */
 final class DivergenceDemo {
   private final DemoEnvironment environment;

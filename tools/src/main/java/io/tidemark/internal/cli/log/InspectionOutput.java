@@ -12,8 +12,9 @@ import java.util.stream.Stream;
 
 /**
  * Prints what {@code tidemark log list}, {@code dump} and {@code verify} find in a node's storage
- * directory. There is one implementation for text and one for JSON. {@link LogInspectionRun} first
- * announces each directory, and then passes the contents and a summary of each log in it.
+ * directory. There is one implementation for text and one for JSON. {@link LogInspectionRun}, which
+ * reads the files, calls {@link #directory} for each storage directory and then {@link #report} for
+ * each log in it. For {@code dump}, it passes a log's snapshots and entries before the report.
  */
 interface InspectionOutput {
   /** The subcommand of {@code tidemark log} that is running. */

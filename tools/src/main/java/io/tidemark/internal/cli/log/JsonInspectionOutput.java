@@ -21,9 +21,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Prints the output of {@code tidemark log} with {@code --json}, for scripts. Each directory, log,
- * snapshot or journal entry becomes one line of JSON, whose field {@code type} says which of these
- * it is.
+ * Prints the {@code --json} output of {@code tidemark log}, which inspects a node's storage
+ * directory. Each directory, log, snapshot or journal entry becomes one line of JSON, whose field
+ * {@code type} says which of these it is.
  */
 final class JsonInspectionOutput implements InspectionOutput {
   private static final ObjectMapper MAPPER = new ObjectMapper();

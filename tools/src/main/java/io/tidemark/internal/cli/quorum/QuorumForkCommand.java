@@ -40,9 +40,10 @@ import picocli.CommandLine;
  * they cannot write to the original's backups.
  *
  * <p>The copies may have been taken at different times, so they cannot safely continue as a
- * controller quorum. The copy with the newest metadata therefore becomes the only voter, through an
- * offline change to its metadata log ({@link ForcedQuorumRecovery}). Records that exist only in
- * tiered storage are copied to the new cluster's folder in the object store.
+ * controller quorum. Of the copies that are passed to the command, the one with the newest metadata
+ * therefore becomes the only voter, through an offline change to its metadata log ({@link
+ * ForcedQuorumRecovery}). Copies on other hosts are added afterwards with {@code --into}. Records
+ * that exist only in tiered storage are copied to the new cluster's folder in the object store.
  */
 @CommandLine.Command(
     name = "fork",

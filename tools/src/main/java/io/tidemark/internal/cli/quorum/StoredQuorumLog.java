@@ -113,7 +113,10 @@ public final class StoredQuorumLog implements AutoCloseable {
     state();
   }
 
-  /** Makes this node the only voter. Its directory must have the new generation already. */
+  /**
+   * Makes this node the only voter. The caller must first record a new generation in the storage
+   * directory, which is the number that distinguishes the recovered quorum from the old one.
+   */
   void recover(MetadataImage image) throws IOException, InterruptedException {
     DirectoryIdentity own = storage().directory().identity();
     int broker = own.brokerId().orElseThrow();

@@ -1,5 +1,7 @@
 /**
- * Replaces the collection of Kafka's messages, which takes cubic time for colliding keys. The build
- * leaves out the original, and renames this one with the rest of the library.
+ * Replaces the hash collection in which {@code kafka-clients} keeps the entries of a parsed
+ * request, because a malicious client could otherwise stall a node by sending keys with equal hash
+ * codes. The build shades that library and substitutes this class for the original, so the
+ * application's own Kafka clients are not affected.
  */
 package org.apache.kafka.common.utils.internals;

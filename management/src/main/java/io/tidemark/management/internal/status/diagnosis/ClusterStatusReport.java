@@ -20,8 +20,9 @@ import java.util.List;
  * The overall status of a cluster as one node sees it, including its problems, nodes and recent
  * events. The dashboard and {@code tidemark status} receive it as JSON.
  *
- * @param healthy whether the cluster would survive the loss of any one node, and no problem needs
- *     attention
+ * @param healthy true if no partition is under-replicated and no problem is more severe than {@code
+ *     INFO}. A cluster that would not survive the loss of one node has such a problem, and is
+ *     therefore not healthy
  * @param reportedBy the ID of the reporting node
  * @param records the sum of all high watermarks in the application's topics
  * @param featureLevel the cluster-wide version of the stored and wire formats, or 0 while a new

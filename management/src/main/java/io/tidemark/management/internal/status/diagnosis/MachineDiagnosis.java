@@ -19,8 +19,9 @@ import java.util.stream.Collectors;
 
 /**
  * Finds problems with replicated state machines for the cluster's status, such as unreadable state,
- * replicas that differ from their leader, blocked handlers, or a type that a node has not started.
- * {@link ParkedWorkDiagnosis} covers failing timers, external calls and messages.
+ * replicas that differ from their leader, blocked handlers, or a node that has replicas of a state
+ * machine type for which the application has not called {@code Machines.init} there. {@link
+ * ParkedWorkDiagnosis} covers failing timers, external calls and messages.
  *
  * <p>A faulty release usually affects every node in the same way, so each problem is reported once
  * per state machine type, with a list of the affected nodes.

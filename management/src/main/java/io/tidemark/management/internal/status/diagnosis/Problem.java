@@ -40,7 +40,7 @@ public record Problem(
 
   /**
    * The kinds of problem in display order, with causes before their effects. {@code
-   * docs/how-to/operating.md} explains each kind.
+   * docs/how-to/troubleshooting.md} explains each kind.
    */
   public enum Kind {
     RESTORE_PENDING(
