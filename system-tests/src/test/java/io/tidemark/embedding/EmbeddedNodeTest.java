@@ -289,6 +289,8 @@ class EmbeddedNodeTest {
   @Tag("long")
   void a_healthy_start_and_stop_log_no_warning(int nodes, boolean fastFailover) {
     String include = fastFailover ? "include \"entity-failover.conf\"\n" : "";
+    // Other tests share the CPUs. A warning about a follower that they slow down would be correct.
+    String busyHost = "tidemark.replication.slow-follower-time-max = 1 min\n";
     var log = new ListAppender<ILoggingEvent>();
     log.list = new CopyOnWriteArrayList<>();
     log.start();
@@ -300,7 +302,7 @@ class EmbeddedNodeTest {
     try {
       List<Integer> ports = FreePorts.find(nodes);
       for (int index = 0; index < nodes; index++) {
-        start(node(index, ports, directory) + include);
+        start(node(index, ports, directory) + include + busyHost);
       }
       assertPersists(systems.get(0));
       systems.forEach(it -> result(Tidemark.get(it).whenReady()));

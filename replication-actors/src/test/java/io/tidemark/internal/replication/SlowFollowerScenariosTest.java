@@ -152,6 +152,37 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
+  void a_read_waits_for_a_follower_that_learns_of_the_epoch_late() {
+    lead(2);
+    scenario.isolate(C);
+    scenario.elect(A, /* leaderEpoch= */ 2, A, B, C);
+    scenario.settle();
+    long token = scenario.askOffset(A, ListOffsetsRequest.Position.LATEST, 0);
+
+    pass(1_100);
+    assertEquals(Set.of(A, B, C), isr());
+    scenario.heal(C);
+    pass(100);
+
+    assertEquals(ErrorCode.NONE, scenario.listed(token).error());
+    assertEquals(Set.of(A, B, C), isr());
+  }
+
+  @Test
+  void a_read_removes_a_follower_that_never_learns_of_the_epoch() {
+    lead(2);
+    scenario.isolate(C);
+    scenario.elect(A, /* leaderEpoch= */ 2, A, B, C);
+    pass(1_000);
+    long token = scenario.askOffset(A, ListOffsetsRequest.Position.LATEST, 0);
+
+    pass(1_600);
+
+    assertEquals(ErrorCode.NONE, scenario.listed(token).error());
+    assertEquals(Set.of(A, B), isr());
+  }
+
+  @Test
   void a_follower_returns_after_2_s_and_after_8_s_the_next_time() {
     lead(2);
     for (int pause : new int[] {2_000, 8_000}) {

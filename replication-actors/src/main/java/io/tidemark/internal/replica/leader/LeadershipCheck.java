@@ -15,10 +15,13 @@ import io.tidemark.internal.retry.RoundPacer;
 import io.tidemark.internal.retry.RoundPacerSettings;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -69,6 +72,10 @@ public final class LeadershipCheck {
 
   private long nextRoundAt = Long.MAX_VALUE;
 
+  /** The replicas that have fetched in this epoch, and are therefore able to confirm it. */
+  private final Set<Integer> following = new HashSet<>();
+
+  private final long epochStartedAt;
   private final RequestIdGenerator ids;
   private final PauseAwareTimer silence = new PauseAwareTimer();
   private boolean overdue;
@@ -80,12 +87,14 @@ public final class LeadershipCheck {
       InSyncReplicas isr,
       SlowFollowerDetector slowFollowers,
       ReplicaSettings settings,
-      RequestIdGenerator ids) {
+      RequestIdGenerator ids,
+      long epochStartedAt) {
     this.leader = leader;
     this.isr = isr;
     this.slowFollowers = slowFollowers;
     this.settings = settings;
     this.ids = ids;
+    this.epochStartedAt = epochStartedAt;
   }
 
   /** Runs {@code answer} when the leadership is confirmed, and refuses the request otherwise. */
@@ -167,6 +176,18 @@ public final class LeadershipCheck {
     }
   }
 
+  /**
+   * Asks again when a follower fetches for the first time in this epoch. It could not confirm an
+   * epoch that it did not know yet, so the time until now does not count as silence.
+   */
+  public void fetched(int replica, ReplicaStep step) {
+    if (following.add(replica) && covered > 0 && rounds.peek().questions().containsValue(replica)) {
+      silence.start(step.now());
+      checkSilence(step);
+      rounds.forEach(round -> ask(round, step));
+    }
+  }
+
   private void completeConfirmedRounds(ReplicaStep step) {
     while (!rounds.isEmpty() && rounds.peek().questions().isEmpty()) {
       pacer.ended(rounds.peek().startedAt(), 0, 0, step.now());
@@ -209,9 +230,15 @@ public final class LeadershipCheck {
   private void checkSilence(ReplicaStep step) {
     overdue =
         silence.isOver(settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS, step.now());
-    if (overdue && !hasOnlyProbes()) {
-      slowFollowers.maybeRemoveSilent(rounds.peek().questions().values(), leader, step);
+    Collection<Integer> silent = rounds.peek().questions().values();
+    if (overdue && !hasOnlyProbes() && !mayStillBeStarting(silent, step.now())) {
+      slowFollowers.maybeRemoveSilent(silent, leader, step);
     }
+  }
+
+  /** As for a write, a follower has one request timeout to learn of the epoch and open its log. */
+  private boolean mayStillBeStarting(Collection<Integer> replicas, long now) {
+    return !following.containsAll(replicas) && now - epochStartedAt < timeoutNanos();
   }
 
   public long nextDeadline() {
