@@ -32,8 +32,8 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
     T apply(Fetched from, ConsumerRecord<K, V> record);
   }
 
-  private final Inlet<Fetched> in = Inlet.create("HandOver.in");
-  private final Outlet<T> out = Outlet.create("HandOver.out");
+  private final Inlet<Fetched> in = Inlet.create("DeserializeStage.in");
+  private final Outlet<T> out = Outlet.create("DeserializeStage.out");
   private final ConsumerSettings<K, V> settings;
   private final RecordMapper<K, V, T> mapper;
 

@@ -104,7 +104,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
         SchemaFingerprint.of(
                 handlers.events().keySet(), TypeIntrospection.classOf(empty), handlers.changes())
             + "/"
-            + StateFingerprint.of(empty, 0);
+            + StateFingerprint.of(empty, 0, handlers.changes().converters());
   }
 
   @Override

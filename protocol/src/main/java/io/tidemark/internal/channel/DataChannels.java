@@ -24,7 +24,6 @@ import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.settings.SettingsReader;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.text.EscapingLogger;
-import io.tidemark.internal.wire.ActorMessageSender;
 import io.tidemark.internal.wire.ActorSystemIdentity;
 import io.tidemark.internal.wire.ReplicaMessage;
 import io.tidemark.internal.wire.ReplicaMessage.Ask;
@@ -55,7 +54,7 @@ import scala.concurrent.ExecutionContextExecutor;
  * only to a replica, and only if its reply goes back to that peer. A reply is delivered only to an
  * actor that has recently sent a request to that peer.
  */
-public final class DataChannels implements Extension, ActorMessageSender {
+public final class DataChannels implements Extension {
   private static final Logger LOG = EscapingLogger.of(DataChannels.class);
 
   private static final DispatcherSelector DISPATCHER =
@@ -240,7 +239,6 @@ public final class DataChannels implements Extension, ActorMessageSender {
    * Sends a reply over a data connection if there is one. Everything else goes through the actor
    * system's transport.
    */
-  @Override
   public <T> void tell(ActorRef<T> to, T message) {
     NodeConnection connection = open.get(to.path().address());
     boolean isSent =

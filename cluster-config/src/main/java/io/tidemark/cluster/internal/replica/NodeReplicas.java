@@ -92,11 +92,6 @@ public final class NodeReplicas {
     return peers;
   }
 
-  /** Null without an object store. */
-  NodeObjectStore archive() {
-    return archive;
-  }
-
   public LocalReplicas running() {
     return running;
   }

@@ -44,6 +44,7 @@ public final class TruncationRecorder {
 
   /** Call this when a write begins. A replica has only one write in flight at a time. */
   public void writing(LogEvent event, LogState log, int leader, int leaderEpoch) {
+    inFlight = null; // The previous write may have failed.
     DiscardedRecords discarded = DiscardedRecords.by(event, log).orElse(null);
     if (discarded != null) {
       inFlight =
