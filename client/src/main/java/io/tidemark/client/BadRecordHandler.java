@@ -57,6 +57,9 @@ final class BadRecordHandler {
           Producer.create(
               ProducerSettings.create(
                       settings.client(), Serializer.byteBuffer(), Serializer.byteBuffer())
+                  // With the application's transactional ID, the two producers would fence each
+                  // other.
+                  .withTransactionalId("")
                   .withAcks(Acks.ALL));
     }
     List<Header> headers = new ArrayList<>(record.headers());

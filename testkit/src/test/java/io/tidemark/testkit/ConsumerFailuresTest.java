@@ -45,7 +45,10 @@ import org.slf4j.LoggerFactory;
 /** Where a consumer continues after its stream has ended, or after a bad record. */
 @Tag("long")
 class ConsumerFailuresTest {
-  @RegisterExtension static final TidemarkTestKit KIT = TidemarkTestKit.singleNode();
+  /** The producer of dead letters must not inherit the application's transactional ID. */
+  @RegisterExtension
+  static final TidemarkTestKit KIT =
+      TidemarkTestKit.singleNode().withSettings("tidemark.producer.transactional-id = shop");
 
   private static final long LONG_AGO = 17;
 
@@ -69,7 +72,8 @@ class ConsumerFailuresTest {
   private void write(int partition, String... values) {
     var producer =
         Producer.create(
-            ProducerSettings.create(KIT.client(), Serializer.string(), Serializer.string()));
+            ProducerSettings.create(KIT.client(), Serializer.string(), Serializer.string())
+                .withTransactionalId(""));
     for (String value : values) {
       await(producer.send(new ProducerRecord<>(name, partition, LONG_AGO, null, value, List.of())));
     }

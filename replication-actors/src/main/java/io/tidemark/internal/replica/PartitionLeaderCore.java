@@ -120,7 +120,8 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     this.logStart = new LogStartOffsetTracker(leader, isr, writer, uploads);
     this.ownDisk = new SlowLeaderDiskDetector(writer, settings.slowWriteNanos());
     this.backupPause = new HighWatermarkPause(leader, writer);
-    this.leadership = new LeadershipCheck(leader, isr, slowFollowers, settings, from.ids(), from.now());
+    this.leadership =
+        new LeadershipCheck(leader, isr, slowFollowers, settings, from.ids(), from.now());
     for (int replica : view.state().replicas()) {
       if (replica != self) {
         leader.followers().put(replica, FollowerProgress.at(from.now(), isr.contains(replica)));

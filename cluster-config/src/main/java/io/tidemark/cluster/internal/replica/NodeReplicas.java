@@ -38,9 +38,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Sets up a node's partition replicas and its replica of the controller quorum's metadata log, and gives them the
- * resources that they share: storage, the cache of recent records, replication throttles and the
- * object store. It also delivers the broker's messages to the partition replicas. A message for a replica that is not running goes through Cluster Sharding, which starts the replica.
+ * Sets up a node's partition replicas and its replica of the controller quorum's metadata log, and
+ * gives them the resources that they share: storage, the cache of recent records, replication
+ * throttles and the object store. It also delivers the broker's messages to the partition replicas.
+ * A message for a replica that is not running goes through Cluster Sharding, which starts the
+ * replica.
  */
 public final class NodeReplicas {
   private static final String QUORUM_JOURNAL = "tidemark.journal.quorum";

@@ -102,8 +102,7 @@ public final class GroupRequestRules {
     if (commit.memberId() == null
         || commit.offsets() == null
         || commit.offsets().size() > MAX_PARTITIONS) {
-      return "a commit must have a member id and at most %s offsets"
-          .formatted(MAX_PARTITIONS);
+      return "a commit must have a member id and at most %s offsets".formatted(MAX_PARTITIONS);
     }
     for (CommittedOffset offset : commit.offsets()) {
       if (offset.partition() == null
