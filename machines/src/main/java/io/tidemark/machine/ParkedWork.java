@@ -21,7 +21,7 @@ import java.util.function.IntUnaryOperator;
  * Lists, retries and discards the failed timers, messages and external calls of one state machine
  * type. Obtain it from {@link Machines#parkedWork}.
  *
- * <p>When a timer, a received message, an external call or a result handler fails, there is no
+ * <p>When a timer, a received message, an external call or the handler of a message's or call's result fails, there is no
  * caller to report the failure to. Tidemark therefore <em>parks</em> the work: it stays in the log,
  * and the leader retries it with a backoff that grows from a second to a minute. A new leader
  * retries it immediately. External calls are instead retried as their {@link RetryPolicy} says, and

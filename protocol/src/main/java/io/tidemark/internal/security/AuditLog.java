@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 /**
  * Logs who has made administrative changes, such as creating a topic, changing ACLs or resetting a
  * group's offsets, to the logger {@code io.tidemark.audit}. Ordinary reads and writes of records
- * are not logged. Requests that were denied are logged at most once a minute.
+ * are not logged. At most one denied request is logged per minute, whichever clients send them.
  */
 final class AuditLog {
   private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.AUDIT);

@@ -32,7 +32,7 @@ import java.util.function.Supplier;
  * <p>A new instance does not know which of its predecessors' records are committed. It therefore
  * writes a record of its own first. Once that record is committed, so are all earlier ones, and the
  * coordinator replays them before it accepts requests. If the outcome of a later write is unknown,
- * the coordinator stops, and its successor learns the outcome by replaying the log.
+ * the coordinator stops, and the next instance learns the outcome by replaying the log.
  *
  * <p>Invariant: a response is sent only after all state changes that it reflects are committed.
  *

@@ -33,7 +33,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Assembles this node's {@link NodeReport}, the status of its replicas, disk, consumer groups and
  * state machines, from which any node's dashboard builds its view of the cluster. A report is built
- * only on request, and requests that arrive close together share one report.
+ * only on request, and requests that arrive within 100 ms share one report.
  */
 public final class NodeReporter implements Extension {
   private static final Duration FRESH = Duration.ofMillis(100);

@@ -42,8 +42,7 @@ import java.util.stream.IntStream;
  * Tidemark's replicated journal as the source or target of a journal migration.
  *
  * <p>It lists the entities by scanning the journal's topic, and writes serialized data directly,
- * which preserves timestamps and tags. Copied events and states are marked with a hash of the
- * source's name. A repeated migration can thus distinguish its own copies from the application's
+ * which preserves timestamps and tags. Copied events and states are marked with a hash that identifies the source journal, for example by its database and table. A repeated migration can thus distinguish its own copies from the application's
  * writes, which it must never overwrite.
  *
  * <p>Only one thread may call the methods that scan the topic, {@link #versions} and {@link

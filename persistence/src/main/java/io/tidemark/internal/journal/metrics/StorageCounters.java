@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 
 /**
- * Counts the local journal's commits, flushes, recoveries and segment files since the storage was
+ * Counts the local journal's batched writes (group commits), flushes, recoveries and segment files since the storage was
  * opened, for the node's metrics. It also forwards each measurement to the {@link StorageMetrics}
  * listener that the application has configured.
  */

@@ -19,7 +19,7 @@ import io.tidemark.internal.text.EscapingLogger;
  *
  * <p>Akka's built-in retention deletes all events that a snapshot covers. That would lose data
  * here, because the records exist only in the events and not in the snapshots. This class therefore
- * computes a safe sequence number, and sends the deletion to the journal itself.
+ * computes a safe sequence number, and sends the deletion directly to the local journal.
  *
  * <p>Invariant: it never deletes an event that reads need, or that recovery from the older of the
  * two newest snapshots needs.

@@ -22,8 +22,7 @@ import java.util.stream.Stream;
 
 /**
  * Keeps the controller quorum at full strength by changing its voters automatically. A voter whose
- * disk was replaced is added again with its new data directory. A voter that has been down for too
- * long, or that an operator is draining (emptying before its removal), is replaced by another node.
+ * disk was replaced is added again with its new data directory. A voter that has been down for {@code tidemark.healing.replace-down-node-after}, or that an operator is draining (emptying before its removal), is replaced by another node.
  * A quorum of fewer than three voters grows to three once there are enough nodes, unless an
  * operator has removed a voter on purpose.
  *

@@ -26,7 +26,7 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Handles the controller's requests to delete a topic, add partitions to it, and read or change its
+ * Handles, on the active controller, the requests to delete a topic, add partitions to it, and read or change its
  * settings. Requests are idempotent, so clients can retry them after a timeout.
  */
 public final class TopicChanges {

@@ -14,8 +14,7 @@ import io.tidemark.internal.replica.model.ReplicaInput;
  *
  * <p>A compaction pass first scans for dead records, which newer ones have replaced (mark), and may
  * then rewrite the log without them (sweep). This class remembers the last scan, so that a log
- * without dead records is not read again and again. The result of the scan is also stored in the
- * log, so that it survives a restart. The main reasons to rewrite a log are to free space, to
+ * without dead records is not read again and again. The result of the scan is also persisted as an event in the local journal, so that it survives a restart. The main reasons to rewrite a log are to free space, to
  * fulfil an operator's request, and to remove deleted data from the disk within {@code
  * max.compaction.lag.ms} ({@link ErasureDeadline}).
  *

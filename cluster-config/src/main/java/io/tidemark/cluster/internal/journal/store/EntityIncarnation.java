@@ -17,8 +17,7 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>Each append tells the leader which sequence number the journal should currently have, so that
  * a second writer is detected. That is not always the actor's previous sequence number: Akka also
- * counts rejected writes, and a snapshot can be ahead of the stored events. This class remembers
- * both numbers, so that such a gap is not mistaken for a conflict (J2).
+ * counts rejected writes, and a snapshot can be ahead of the stored events. This class remembers both the actor's and the journal's sequence number, so that such a gap is not mistaken for a conflict (J2).
  *
  * <p>Start an operation only after the previous one has completed.
  */
