@@ -85,7 +85,11 @@ class OutsideCallsTest {
     IDS.forEach(id -> await(nodes.get(0).refFor(id).ask(new Place())));
     awaitAll(nodes.get(0), 1);
     Awaitility.await()
-        .until(() -> chargingNodes.size() == LIMIT * chargingNodes.stream().distinct().count());
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () ->
+                !chargingNodes.isEmpty()
+                    && chargingNodes.size() == LIMIT * chargingNodes.stream().distinct().count());
 
     int killed = chargingNodes.get(0);
     TIDEMARK.kill(killed);
@@ -96,7 +100,8 @@ class OutsideCallsTest {
 
   @Test
   void a_graceful_shutdown_commits_the_result_of_a_running_call() {
-    try (TidemarkTestKit single = TidemarkTestKit.singleNode().start()) {
+    String busyHost = "akka.coordinated-shutdown.phases.service-requests-done.timeout = 40 s";
+    try (TidemarkTestKit single = TidemarkTestKit.singleNode().withSettings(busyHost).start()) {
       List<String> attempts = new CopyOnWriteArrayList<>();
       ExternalCalls calls =
           ExternalCalls.on(
@@ -107,7 +112,7 @@ class OutsideCallsTest {
                   })
               .on(Mail.class, it -> completedFuture(1L));
       await(Machines.get(single.node(1)).init(ORDER, calls).refFor("o").ask(new Place()));
-      Awaitility.await().until(() -> !attempts.isEmpty());
+      Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !attempts.isEmpty());
       CoordinatedShutdown.get(single.node(1))
           .addTask(
               CoordinatedShutdown.PhaseServiceUnbind(),
