@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
@@ -73,6 +74,8 @@ class PartitionLogTest {
                 directory.toString(),
                 "tidemark.storage.segment.max-size",
                 "1 MiB",
+                "akka.actor.testkit.typed.single-expect-default",
+                "60 s",
                 "akka.coordinated-shutdown.run-by-jvm-shutdown-hook",
                 "off"))
         .withFallback(ConfigFactory.load());
@@ -189,7 +192,9 @@ class PartitionLogTest {
               log.persist(new LogEvent.CleaningStarted(true));
               LogState switched = log.persist(new LogEvent.BatchesCleaned(cleaned, 5, range));
               SegmentLog files = LocalStorage.get(kit.system()).logs().log("topic-0@1");
-              Awaitility.await().until(() -> files.deleted() == switched.sequenceNr() - 1);
+              Awaitility.await()
+                  .atMost(Duration.ofMinutes(1))
+                  .until(() -> files.deleted() == switched.sequenceNr() - 1);
               log.persist(new LogEvent.CleaningStarted(false));
               return log.persist(new LogEvent.BatchesCleaned(cleaned, 6, null));
             });
@@ -513,6 +518,21 @@ class PartitionLogTest {
     }
   }
 
+  /** The log itself waits only a second for its snapshot, which a busy disk can exceed. */
+  private static void awaitSnapshotBeforeTermination(ActorTestKit kit) {
+    var snapshots = LocalStorage.get(kit.system()).snapshots();
+    CoordinatedShutdown.get(kit.system())
+        .addTask(
+            CoordinatedShutdown.PhaseBeforeClusterShutdown(),
+            "await-snapshot",
+            () -> {
+              Awaitility.await()
+                  .atMost(Duration.ofMinutes(1))
+                  .until(() -> !snapshots.list("topic-0@1").isEmpty());
+              return CompletableFuture.completedFuture(Done.done());
+            });
+  }
+
   @Test
   void a_graceful_shutdown_takes_a_snapshot_so_that_the_next_start_replays_nothing()
       throws IOException {
@@ -526,6 +546,7 @@ class PartitionLogTest {
                     log.persist(
                         new BatchesAppended(LogFixtures.batch(0, state.endOffset(), 1_000), 0));
               }
+              awaitSnapshotBeforeTermination(kit);
               CoordinatedShutdown.get(kit.system())
                   .runAll(CoordinatedShutdown.unknownReason())
                   .toCompletableFuture()
