@@ -110,7 +110,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: 'A message or a call has been pending for {{ $value | humanizeDuration }} on {{ $labels.instance }}'
+          summary: 'A message or an external call has been pending for {{ $value | humanizeDuration }} on {{ $labels.instance }}'
           description: Its receiver is down or too slow. The command 'tidemark status' shows the pending work of each type.
       - alert: TidemarkLimitNear
         expr: tidemark_limit_used_ratio > 0.7

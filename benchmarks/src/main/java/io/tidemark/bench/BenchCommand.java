@@ -36,9 +36,8 @@ import picocli.CommandLine.Command;
     description = {
       "Measures a cluster of three nodes, each a process of its own on the loopback address with"
           + " its data on a real disk. This process is the client.",
-      "It reports the load of the machine before, and what share of its CPU other processes took"
-          + " meanwhile: with more than a few percent the figures say little. Everything that it"
-          + " wrote is removed at the end, also by Ctrl-C.",
+      "It reports the host's load before the run, and the share of CPU time that other processes used during it. Above a few percent, the results are unreliable. Everything that it"
+          + " wrote is removed at the end, even after Ctrl-C.",
       "Exit code 0 only when no acknowledged record was lost, written twice or failed; 2 for wrong"
           + " arguments."
     },

@@ -50,7 +50,7 @@ public final class StorageBenchmark implements Callable<Integer> {
   @Option(
       names = "--warm-up",
       description =
-          "Seconds before them, until memory for unwritten pages is full and files are made;"
+          "Seconds of warm-up, which fills the page cache and creates the files;"
               + " default: ${DEFAULT-VALUE}")
   private int warmUp = 5;
 
@@ -70,7 +70,7 @@ public final class StorageBenchmark implements Callable<Integer> {
     Files.createDirectories(directory);
     out.printf(
         Locale.ROOT,
-        "%d runs of %d s after %d s, medians; load of the machine before: %.1f%n",
+        "%d runs of %d s after %d s, medians; load of the host before: %.1f%n",
         runs,
         seconds,
         warmUp,

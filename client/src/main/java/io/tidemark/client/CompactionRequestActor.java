@@ -86,13 +86,13 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
         .onMessage(TopicDescribed.class, this::onTopic)
         .onMessage(ReplicaMessage.Described.class, this::onReplica)
         .onMessage(ReplicaMessage.Reply.class, it -> onAnswer((CompactResponse) it.response()))
-        .onSignal(PostStop.class, it -> fail(ErrorCode.CLIENT_CLOSED, "the client has ended"))
+        .onSignal(PostStop.class, it -> fail(ErrorCode.CLIENT_CLOSED, "the client has stopped"))
         .build();
   }
 
   private Behavior<Object> onTick() {
     if (now() > LONGEST_PASS.toNanos()) {
-      return fail(ErrorCode.REQUEST_TIMED_OUT, "the pass has not ended in an hour; it continues");
+      return fail(ErrorCode.REQUEST_TIMED_OUT, "the compaction pass has not finished within an hour; it continues");
     }
     if (now() - readyAt > timeout.toNanos()) {
       return skip(obstacle);

@@ -76,7 +76,8 @@ record ConsumerHandle(
                     new GroupException(
                         ErrorCode.CLIENT_CLOSED,
                         settings.groupId(),
-                        "the consumer has already ended; commit offsets before it ends, and within restartOnFailures"));
+                        "the consumer has already stopped; commit offsets before it stops,"
+                            + " and within restartOnFailures"));
               }
             });
     return settings

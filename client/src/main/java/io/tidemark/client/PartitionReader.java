@@ -91,7 +91,7 @@ public final class PartitionReader {
   private void failAsClosed(CompletableFuture<?> result) {
     result.completeExceptionally(
         new IllegalStateException(
-            "the reader of %s-%s is closed, or its actor system has ended"
+            "the reader of %s-%s is closed, or its actor system has terminated"
                 .formatted(topic, partition)));
   }
 

@@ -329,7 +329,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
    */
   private Behavior<Command> onPostStop(PostStop signal) {
     memory.close();
-    String reason = "the actor system has ended";
+    String reason = "the actor system has terminated";
     performAll(core.failPending(reason));
     ProducerException failure =
         new ProducerException(ErrorCode.CLIENT_CLOSED, topic, -1, false, reason);

@@ -219,7 +219,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   }
 
   private Behavior<Command> onPostStop(PostStop signal) {
-    view.end(new IllegalStateException("its actor system has ended, or its actor has failed"));
+    view.end(new IllegalStateException("its actor system has terminated, or its actor has failed"));
     readers.close();
     view.actorStopped.complete(Done.getInstance());
     return this;

@@ -191,7 +191,7 @@ public final class Transaction<K, V> {
   /** Null when the written transaction may be committed. */
   @Nullable Throwable failure() {
     if (acknowledged.get() < sent) {
-      fail(new IllegalStateException("the producer has ended"));
+      fail(new IllegalStateException("the producer has stopped"));
     }
     if (offsets.keySet().stream().anyMatch(it -> it.membership().abandoned().get())) {
       fail(

@@ -23,7 +23,7 @@ import java.util.function.BiFunction;
 final class TransactionRunner {
   private static final int MAX_WAITING = 10_000;
   private static final TransactionEffect STOPPED =
-      new TransactionEffect.Unknown(ErrorCode.CLIENT_CLOSED, "the actor system has ended");
+      new TransactionEffect.Unknown(ErrorCode.CLIENT_CLOSED, "the actor system has terminated");
 
   private final String id;
   private final ActorRef<TransactionActor.Command> actor;

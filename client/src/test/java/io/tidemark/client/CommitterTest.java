@@ -101,7 +101,7 @@ class CommitterTest {
     handle.ended().complete(Done.getInstance());
 
     String error = get(commit.handle((done, failure) -> failure.toString()));
-    assertThat(error).contains("has already ended");
+    assertThat(error).contains("has already stopped");
   }
 
   @Test

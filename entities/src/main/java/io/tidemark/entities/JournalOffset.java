@@ -36,7 +36,7 @@ public final class JournalOffset extends Offset {
     }
     if (!(from instanceof JournalOffset it)) {
       throw new IllegalArgumentException(
-          "%s is an offset of another journal. Give the projection a new name. To keep its read model after a migration, let it read from JournalQueries.AFTER_MIGRATION"
+          "%s is an offset of another journal. Give the projection a new name. To keep its read model after a journal migration, let it read from JournalQueries.AFTER_MIGRATION"
               .formatted(from));
     }
     return new JournalOffset(it.position.narrowedTo(journal, minSlice, maxSlice));

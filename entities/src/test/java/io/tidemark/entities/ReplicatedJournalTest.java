@@ -57,7 +57,7 @@ class ReplicatedJournalTest {
 
     Throwable refusal = failureOf(other.writeAsync("x"));
 
-    assertSays(refusal, "Entity j01", "refuses number 1", "on node 1 has written up to 2");
+    assertSays(refusal, "Entity j01", "refuses sequence number 1", "on node 1 has written up to 2");
     assertEquals(List.of("a", "b"), Notebook.of("j01").recovered());
   }
 

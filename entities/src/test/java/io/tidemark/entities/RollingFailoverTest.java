@@ -79,7 +79,7 @@ class RollingFailoverTest {
       }
       nodes.kill(1);
       awaitAllEntities(2);
-      assertThat(logs()).contains("from the cluster: its lease has ended");
+      assertThat(logs()).contains("from the cluster: its lease is no longer valid");
       start(1, FAILOVER, 2);
 
       start(4, PLAIN, 2);

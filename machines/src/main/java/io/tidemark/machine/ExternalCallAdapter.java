@@ -106,7 +106,7 @@ final class ExternalCallAdapter {
             entryOf(call)
                 .function()
                 .apply(call, new Attempt(progress.id().toString(), progress.failedAttempts() + 1)),
-            "the function of a call returned no stage");
+            "the function of an external call returned no stage");
     ForeignStages.detach(stage)
         .thenApply(reply -> codec == null ? Payload.NONE : encodeResult(codec, reply))
         .whenComplete(
@@ -152,7 +152,7 @@ final class ExternalCallAdapter {
     ExternalCalls.Chain.Entry found = functions.get(TypeIntrospection.classOf(call));
     if (found == null) {
       throw new IllegalArgumentException(
-          "type '%s' has no function for the call %2$s; start it with ExternalCalls.on(%2$s.class, ...)"
+          "type '%s' has no function for the external call %2$s; start it with ExternalCalls.on(%2$s.class, ...)"
               .formatted(name, TypeIntrospection.classOf(call).getSimpleName()));
     }
     return found;

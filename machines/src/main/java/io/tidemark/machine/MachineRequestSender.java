@@ -54,7 +54,7 @@ final class MachineRequestSender {
   }
 
   String nameOf(String id) {
-    return "machine '" + id + "' of type '" + logic.name() + "'";
+    return "state machine '" + id + "' of type '" + logic.name() + "'";
   }
 
   long position(String id) {

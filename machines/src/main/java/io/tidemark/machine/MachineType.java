@@ -252,7 +252,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    * @throws IllegalArgumentException if the number is less than 1
    */
   public MachineType<E, S> withMaxInMemory(int machines) {
-    requireAtLeast(1, machines, "machines in memory");
+    requireAtLeast(1, machines, "state machines in memory");
     return with(settings.withMaxInMemory(machines));
   }
 

@@ -100,7 +100,7 @@ public final class SchemaChange {
    */
   public SchemaChange renameClass(String from, Class<?> to) {
     if (!from.matches("[\\p{javaJavaIdentifierPart}.]+")) {
-      throw new IllegalArgumentException("'" + from + "' is no name of a class");
+      throw new IllegalArgumentException("'" + from + "' is not a class name");
     }
     return with(new SchemaChangeStep.RenamedClass(version, to, from));
   }

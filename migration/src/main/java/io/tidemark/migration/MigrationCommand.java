@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 public final class MigrationCommand {
   private static final String USAGE =
       """
-      usage: MigrationCommand FROM TO [OPTION...]   copies a journal, checks it, and ends
+      usage: MigrationCommand FROM TO [OPTION...]   copies a journal, checks it, and exits
              MigrationCommand serve                 on each other node, until you stop it
       FROM and TO: tidemark, jdbc, r2dbc, or the IDs of plugins as JOURNAL,QUERY,SNAPSHOT-STORE
         --projections=NAME,...     required: those that keep their read model, or none

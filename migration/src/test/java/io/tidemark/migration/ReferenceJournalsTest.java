@@ -299,7 +299,7 @@ class ReferenceJournalsTest {
       result(migration.catchUp());
       postgres.sql("jdbc", "update hidden set event_payload = 'x' where event_payload = 'a'");
 
-      assertSays(failureOf(migration.finish()), "another event at number 1");
+      assertSays(failureOf(migration.finish()), "another event at sequence number 1");
     } finally {
       postgres.sql("jdbc", "drop view event_journal; alter table hidden rename to event_journal");
     }

@@ -277,7 +277,7 @@ public final class MachineTestKit {
     for (var rule : rules) {
       if (!rule.getValue().test(this)) {
         throw new AssertionError(
-            "The rule '%s' is false. The machines:%s"
+            "The rule '%s' is false. The state machines:%s"
                 .formatted(rule.getKey(), running().describe()));
       }
     }
@@ -285,7 +285,7 @@ public final class MachineTestKit {
 
   private void requireUnused(String remedy) {
     if (started != null) {
-      throw new IllegalStateException("the machines of this kit run already; " + remedy);
+      throw new IllegalStateException("the state machines of this test kit are already running; " + remedy);
     }
   }
 

@@ -61,7 +61,7 @@ public final class Operator {
   /** Waits until the node's {@link #status} meets a condition, and returns that status. */
   public ClusterStatus awaitStatus(int id, Predicate<ClusterStatus> condition) {
     return ConditionPoller.until(
-        "another status of node " + id,
+        "the expected status of node " + id,
         TidemarkProcesses.START_TIMEOUT,
         () -> status(id),
         condition);

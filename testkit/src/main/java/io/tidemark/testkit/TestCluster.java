@@ -312,7 +312,7 @@ public abstract class TestCluster
 
   final void checkPair(int one, int other) {
     if (checked(one) == checked(other)) {
-      throw new IllegalArgumentException("node " + one + " cannot be cut off from itself");
+      throw new IllegalArgumentException("node " + one + " cannot be disconnected from itself");
     }
   }
 }

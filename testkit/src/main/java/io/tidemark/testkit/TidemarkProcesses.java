@@ -146,7 +146,7 @@ public final class TidemarkProcesses extends TestCluster {
   public TidemarkProcesses start() {
     if (nodes != null) {
       throw new IllegalStateException(
-          "the processes run already; close them before the next start");
+          "the processes are already running; close them before the next start");
     }
     ApplicationNodes started = new ApplicationNodes(newDirectory(), size, application, settings);
     nodes = started;
@@ -192,7 +192,7 @@ public final class TidemarkProcesses extends TestCluster {
     ApplicationNodes started = nodes;
     if (started == null) {
       throw new IllegalStateException(
-          "the processes do not run: they were not started, or are closed already");
+          "the processes are not running: they were not started, or have been closed");
     }
     return started;
   }

@@ -121,7 +121,7 @@ public final class TidemarkTestKit extends TestCluster {
   @Override
   public TidemarkTestKit start() {
     if (nodes != null) {
-      throw new IllegalStateException("the test kit runs already; close it before the next start");
+      throw new IllegalStateException("the test kit is already running; close it before the next start");
     }
     directory = new TestDirectory();
     nodes = new InProcessNodes(directory.path(), size, settings, networkFaults, application);
@@ -153,7 +153,7 @@ public final class TidemarkTestKit extends TestCluster {
   private InProcessNodes nodes() {
     if (nodes == null) {
       throw new IllegalStateException(
-          "the test kit does not run: it was not started, or is closed already");
+          "the test kit is not running: it was not started, or has been closed");
     }
     return nodes;
   }
@@ -234,7 +234,7 @@ public final class TidemarkTestKit extends TestCluster {
   @Override
   public void disconnect(int one, int other) {
     checkPair(one, other);
-    nodesForNetworkFault("cut the link between nodes " + one + " and " + other).cut(one, other);
+    nodesForNetworkFault("disconnect nodes " + one + " and " + other).cut(one, other);
   }
 
   /**

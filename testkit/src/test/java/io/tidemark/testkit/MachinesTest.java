@@ -297,7 +297,7 @@ class MachinesTest {
       assertTrue(
           failure
               .getMessage()
-              .matches("Fail to machine 'faulty' of type 'counter' .*as the test says.*"),
+              .matches("Fail to state machine 'faulty' of type 'counter' .*as the test says.*"),
           failure::getMessage);
     }
     assertEquals(1, await(counter.ask(new Add(1))));

@@ -76,7 +76,7 @@ class TestingExampleTest {
     String isolate =
         assertThrows(IllegalStateException.class, () -> TIDEMARK.isolate(3)).getMessage();
 
-    assertTrue(cut.startsWith("Cannot cut the link between nodes 1 and 2"), cut);
+    assertTrue(cut.startsWith("Cannot disconnect nodes 1 and 2"), cut);
     assertTrue(isolate.startsWith("Cannot isolate node 3"), isolate);
     assertTrue(cut.contains("threeNodes().withNetworkFaults()"), cut);
     TIDEMARK.heal();

@@ -51,8 +51,7 @@ import picocli.CommandLine.Option;
     description = {
       "Writes at a fixed rate while a hostile client attacks the data, liveness, client and Kafka"
           + " ports of nodes with heaps of 256 MB; with TLS also Artery's. It needs --security secret or tls, and Linux.",
-      "The attacker first floods the controller's node. Then calm seconds and seconds of attack"
-          + " take turns, and the writers' latencies of both are reported."
+      "The attacker first floods the controller's node. Then it attacks during every other second, and the write latency is reported with and without the attack."
     })
 public final class AttackCommand implements Callable<Integer> {
   private static final int RECORDS_PER_SECOND = 1_000;
@@ -74,7 +73,7 @@ public final class AttackCommand implements Callable<Integer> {
       description = "Connections that leave 2 MiB unfinished (default: ${DEFAULT-VALUE}).")
   private int hoarders = 140;
 
-  @Option(names = "--seed", description = "Of the attacker's choices (default: a new one).")
+  @Option(names = "--seed", description = "Seed for the attacker's random choices (default: a new one).")
   private long seed = System.nanoTime();
 
   @Override

@@ -33,9 +33,9 @@ import picocli.CommandLine.Option;
     name = "budget",
     description = {
       "Counts messages, system calls, flushes, wake-ups of threads, allocated bytes and written"
-          + " bytes: for each record of some fixed works, and for an idle minute. It fails when a"
+          + " bytes: for each record of several fixed workloads, and for an idle minute. It fails when a"
           + " count exceeds its limit in benchmarks/src/main/resources/budget.txt.",
-      "The work 'size' counts a recovery, a restart and an idle day at two sizes, four times apart."
+      "The workload 'size' counts a recovery, a restart and an idle day at two sizes, four times apart."
           + " It fails if one of these costs grows with the number of stored events.",
       "It needs Linux. The limits hold for the default options."
     })
@@ -54,7 +54,7 @@ public final class BudgetCommand implements Callable<Integer> {
       names = "--works",
       paramLabel = "WORK",
       split = ",",
-      description = "Only these, for instance lone,batches (default: all).")
+      description = "The workloads to run, for example lone,batches (default: all).")
   private List<String> names;
 
   @Option(

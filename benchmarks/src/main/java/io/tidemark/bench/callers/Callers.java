@@ -122,7 +122,7 @@ public final class Callers {
     stopped = true;
     sender.join(TimeUnit.MINUTES.toMillis(1));
     if (sender.isAlive() || !answered.tryAcquire(count, 1, TimeUnit.MINUTES) || failure != null) {
-      throw new IllegalStateException("a call has failed, or has no answer", failure);
+      throw new IllegalStateException("a request failed or got no reply", failure);
     }
     return sent;
   }

@@ -97,7 +97,7 @@ public final class RemoteCallers {
         out.writeLong(callers.stop());
       }
     } catch (IOException | InterruptedException e) {
-      System.err.println("the callers have ended: " + e);
+      System.err.println("the callers have stopped: " + e);
     }
   }
 }

@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
     description = {
       "Injects faults into nodes under load, alone and together, and waits for the recovery after"
           + " each. At the end it compares what the clients were told with what the cluster has.",
-      "It fails when a guarantee is broken, when a healthy node ends, and when the cluster does not"
+      "It fails when a guarantee is broken, when a healthy node exits, and when the cluster does not"
           + " recover. It leaves a chart of the latencies, the nodes' resources over time, and their"
           + " logs."
     })
@@ -57,7 +57,8 @@ public final class ChaosCommand implements Callable<Integer> {
   @Option(
       names = "--seed",
       paramLabel = "N",
-      description = "Chooses the faults (default: another one each time, which is printed).")
+      description = "Seed for the random choice of faults (default: another one each time, which is"
+          + " printed).")
   private long seed = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
 
   @Option(
@@ -66,32 +67,34 @@ public final class ChaosCommand implements Callable<Integer> {
       split = ",",
       description =
           "Some of kill, restart, pause, cut, cut-one-way, slow-disk, hanging-disk, full-disk,"
-              + " slow-dns, blocked-dispatcher and clock-jump; or none (default: all).")
+              + " slow-dns, blocked-dispatcher and clock-jump; or none (default: all). The fault"
+              + " 'cut' is a network partition.")
   private List<String> faults;
 
   @Option(
       names = "--loads",
       paramLabel = "LOAD",
       split = ",",
-      description = "Only these, for instance native,entities (default: all).")
+      description = "The workloads to run, for example native,entities (default: all).")
   private List<String> loads;
 
   @Option(
       names = "--max-stall",
       paramLabel = "MS",
-      description = "Also fails when a load stalls for longer while only one node is sick.")
+      description = "Also fails when a workload stalls for longer than this while only one node is"
+          + " degraded.")
   private int maxStall = Integer.MAX_VALUE;
 
   @Option(
       names = "--recovery",
       paramLabel = "S",
-      description = "The time to recover from a fault (default: ${DEFAULT-VALUE}).")
+      description = "The time allowed for recovering from a fault (default: ${DEFAULT-VALUE}).")
   private int recovery = 90;
 
   @Option(
       names = "--output",
       paramLabel = "DIR",
-      description = "For the files that it leaves (default: chaos-SEED, beside the nodes' data).")
+      description = "Directory for the chart and the logs (default: chaos-SEED, beside the nodes' data).")
   private Path output;
 
   @Option(
@@ -103,7 +106,8 @@ public final class ChaosCommand implements Callable<Integer> {
       names = "--upgrade-from",
       paramLabel = "CLASSPATH",
       description =
-          "No faults, but a rolling upgrade from that build, a rollback and a second upgrade. Also fails when a request fails.")
+          "Instead of injecting faults, performs a rolling upgrade from this build, a"
+              + " rollback and a second upgrade. Also fails when a request fails.")
   private String upgradeFrom;
 
   private ChaosRun chaos;
@@ -116,7 +120,7 @@ public final class ChaosCommand implements Callable<Integer> {
     cluster.require("--max-stall", maxStall, 1, Integer.MAX_VALUE);
     cluster.require(cluster.runs() == 1, "--runs must be 1; raise --seconds instead");
     cluster.require(
-        cluster.security() == ClusterSecurity.Mode.NONE, "the loads need --security none");
+        cluster.security() == ClusterSecurity.Mode.NONE, "the workloads need --security none");
     loads =
         cluster.choose(
             "--loads", loads, ChaosWorkloads.all().stream().map(ChaosWorkload::name).toList());
@@ -206,7 +210,7 @@ public final class ChaosCommand implements Callable<Integer> {
             (name, found) ->
                 found.describe().forEach(it -> figures.faultIf(true, name + ": " + it)));
     long ended = log.outcomes().stream().mapToLong(it -> it.ended().size()).sum();
-    figures.add("nodesEnded", "all nodes that ended by themselves", ended, 0);
+    figures.add("nodesEnded", "nodes that exited by themselves", ended, 0);
     addFailures(log, figures);
     addStalls(log, figures);
     return figures
@@ -245,7 +249,7 @@ public final class ChaosCommand implements Callable<Integer> {
         longestStall(all.stream().filter(ChaosRunLog.Outcome::oneSickNode).toList(), loads);
     figures
         .add("longestStallMs", "longest stall, ms", longestStall(all, loads), 0)
-        .add("longestStallOneSickNodeMs", "  with one sick node", oneSick, 0)
+        .add("longestStallOneSickNodeMs", "  with one degraded node", oneSick, 0)
         .faultIf(oneSick > maxStall, "a stall of %s ms exceeds --max-stall".formatted(oneSick));
     log.timelines()
         .forEach(

@@ -133,7 +133,7 @@ public final class ChaosRun {
       load.start(cluster, log.timelines.get(load.name()));
     }
     if (!awaitRecovery("the start")) {
-      throw new IllegalStateException("the loads do not work even without faults");
+      throw new IllegalStateException("the workloads fail even without faults");
     }
     nemesis.takeEnded();
     log.start = System.nanoTime();
@@ -206,12 +206,12 @@ public final class ChaosRun {
         .add(
             ViolationKind.HEALTHY_NODES_ENDED,
             episode.healthyAmong(ended),
-            "nodes %s ended after %s".formatted(ended, episode));
+            "nodes %s exited after %s".formatted(ended, episode));
     if (recovered) {
       report(
           String.format(
               Locale.ROOT,
-              "  recovered in %.1f s; nodes that ended: %s; longest stalls in ms: %s",
+              "  recovered in %.1f s; nodes that exited: %s; longest stalls in ms: %s",
               (System.nanoTime() - healedAt - CALM_NANOS) / 1e9,
               ended,
               stalls));
@@ -236,7 +236,7 @@ public final class ChaosRun {
         if (now - reportedAt >= REPORT_NANOS) {
           reportedAt = now;
           long seconds = NANOSECONDS.toSeconds(starved);
-          String note = "; a starting node has waited %s s for a processor".formatted(seconds);
+          String note = "; a starting node has waited %s s for CPU time".formatted(seconds);
           report("  waiting: " + found + (seconds > 0 ? note : ""));
         }
         problem = found;
@@ -303,7 +303,7 @@ public final class ChaosRun {
         .add(
             ViolationKind.HEALTHY_NODES_ENDED,
             ended.size(),
-            "nodes " + ended + " ended during the checks");
+            "nodes " + ended + " exited during the checks");
   }
 
   /** Prints progress with the time of day, so that it can be matched with the nodes' logs. */

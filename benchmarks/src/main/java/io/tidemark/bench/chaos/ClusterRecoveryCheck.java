@@ -52,9 +52,9 @@ final class ClusterRecoveryCheck {
         return "a replica of " + behind + " is not in sync";
       }
     } catch (ExecutionException | TimeoutException e) {
-      return "the cluster does not describe itself: " + e;
+      return "the request to describe the cluster failed: " + e;
     }
-    return haveLoadsWorkedSince(since) ? null : "the loads " + stalled(since) + " stall";
+    return haveLoadsWorkedSince(since) ? null : "the workloads " + stalled(since) + " stall";
   }
 
   /** Call it after each fault. */

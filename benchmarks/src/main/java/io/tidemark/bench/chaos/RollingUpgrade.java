@@ -201,12 +201,12 @@ public final class RollingUpgrade {
     Process process = nodes.process(id);
     boolean hasEnded = process.waitFor(EXIT_SECONDS, TimeUnit.SECONDS);
     nodes.kill(id);
-    require(hasEnded && process.exitValue() == 1, "the older build has not ended with exit code 1");
+    require(hasEnded && process.exitValue() == 1, "the older build did not exit with code 1");
     String last =
         Files.readAllLines(nodes.logOf(id)).stream()
             .filter(it -> it.contains("but " + owner) && it.contains("Run Tidemark"))
             .reduce("", (earlier, later) -> later);
-    require(!last.isEmpty(), "the older build does not say why it has ended");
+    require(!last.isEmpty(), "the older build does not say why it exited");
     report.accept("  refused: " + last);
   }
 

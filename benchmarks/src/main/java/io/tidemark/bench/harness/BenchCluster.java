@@ -217,7 +217,7 @@ public final class BenchCluster {
     throw new IllegalStateException(
         String.format(
             Locale.ROOT,
-            "node %d does not tell what it has counted; %,d MB are free below %s",
+            "node %d does not report its counters; %,d MB are free below %s",
             id,
             Files.getFileStore(dir).getUsableSpace() / 1_000_000,
             dir.getParent()));
@@ -249,9 +249,9 @@ public final class BenchCluster {
   private void showLogs() {
     OptionalInt ended = nodes.exitedNode();
     if (ended.isPresent()) {
-      showLog(ended.getAsInt(), " ended by itself; the end of what it printed:");
+      showLog(ended.getAsInt(), " exited unexpectedly; its last output:");
     } else {
-      IDS.forEach(id -> showLog(id, " printed in the end:"));
+      IDS.forEach(id -> showLog(id, " last printed:"));
     }
   }
 

@@ -57,7 +57,7 @@ public final class BenchmarkRunner {
   private static void describeMachine(ClusterOptions options) throws IOException {
     System.out.printf(
         Locale.ROOT,
-        "machine  %s cores, %s, JVM %s, disk %s; load average before: %s%n",
+        "host     %s cores, %s, JVM %s, disk %s; load average before: %s%n",
         Runtime.getRuntime().availableProcessors(),
         System.getProperty("os.name") + " " + System.getProperty("os.version"),
         System.getProperty("java.version"),

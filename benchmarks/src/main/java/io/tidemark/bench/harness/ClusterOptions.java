@@ -33,7 +33,7 @@ public final class ClusterOptions {
       names = "--flush",
       paramLabel = "POLICY",
       description =
-          "each-commit: a record is on the disk before it counts; os: it is in the kernel's memory"
+          "each-commit: a record is on the disk before it is acknowledged; os: it is in the kernel's memory"
               + " (default: ${DEFAULT-VALUE}).")
   private String flush = "each-commit";
 
@@ -41,15 +41,16 @@ public final class ClusterOptions {
       names = "--runs",
       paramLabel = "N",
       description =
-          "How often, each time with a new cluster; median (the lower one of an even number), least"
-              + " and most are reported (default: ${DEFAULT-VALUE}).")
+          "Number of runs, each with a new cluster. The report has the minimum, the"
+              + " maximum and the median, which is the lower middle value for an even number of"
+              + " runs (default: ${DEFAULT-VALUE}).")
   private int runs = 1;
 
   @Option(
       names = "--directory",
       paramLabel = "DIR",
       description =
-          "Where the nodes' directories are made, and removed at the end: chooses the disk"
+          "Parent of the nodes' temporary data directories, which determines the disk that is measured"
               + " (default: below the build's target).")
   private Path directory;
 
@@ -57,14 +58,14 @@ public final class ClusterOptions {
       names = "--node-option",
       paramLabel = "OPTION",
       description =
-          "For the nodes' JVMs, after -Xms1g -Xmx1g; as often as needed, for instance"
+          "An option for the nodes' JVMs, added after -Xms1g -Xmx1g. Can be repeated. Example:"
               + " --node-option=-Dtidemark.journal.each-commit.writers=4.")
   private List<String> nodeOptions = new ArrayList<>();
 
   @Option(
       names = "--security",
       paramLabel = "MODE",
-      description = "none, secret or tls; the last two with ACLs on (default: ${DEFAULT-VALUE}).")
+      description = "none, secret or tls; the last two with ACLs enabled (default: ${DEFAULT-VALUE}).")
   private String security = "none";
 
   @Option(names = "--json", description = "Ends with one line of JSON.")

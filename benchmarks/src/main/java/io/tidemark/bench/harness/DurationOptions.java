@@ -10,14 +10,14 @@ public final class DurationOptions {
   @Option(
       names = "--seconds",
       paramLabel = "S",
-      description = "How long it is measured (default: ${DEFAULT-VALUE}).")
+      description = "Duration of the measurement (default: ${DEFAULT-VALUE}).")
   private int seconds;
 
   @Option(
       names = "--warmup",
       paramLabel = "S",
       description =
-          "How long the same is done before it is measured, for the JIT compilers (default:"
+          "Duration of the JIT warm-up before the measurement (default:"
               + " ${DEFAULT-VALUE}).")
   private int warmup;
 

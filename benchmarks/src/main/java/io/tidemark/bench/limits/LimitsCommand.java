@@ -26,8 +26,9 @@ import picocli.CommandLine.Option;
     description = {
       "Fills nodes that have heaps of 512 MiB and the default settings, and checks their answers."
           + " Then it kills all nodes, starts them, and checks again.",
-      "It fails when an answer is wrong, a node ends, or many maps take over 20 threads more than one.",
-      "Messages must leave the heap and the compacted log flat.",
+      "It fails when an answer is wrong, a node exits, or many maps take over 20 threads"
+          + " more than one.",
+      "The part 'messages' fails if the heap or the compacted log keeps growing.",
       "The part 'journal' instead gives the nodes heaps of 1 GiB, a million entities in a journal of"
           + " 8 GiB, and a map of a million keys. Under load and with a cold page cache, it kills a"
           + " node, restarts all nodes, and replaces a disk. It fails if a write is lost or a recovery"
@@ -76,20 +77,20 @@ public final class LimitsCommand implements Callable<Integer> {
       names = "--due",
       paramLabel = "SECONDS",
       description =
-          "When the timers fire. The filling must end before (default: 30, and 1"
+          "Seconds until the timers fire. All timers must have been created by then (default: 30, and 1"
               + " more for each 10,000 timers).")
   private Integer dueSeconds;
 
   @Option(
       names = "--machines",
       paramLabel = "N",
-      description = "Machines that share the timers (default: 10,000).")
+      description = "Number of state machines that share the timers (default: 10,000).")
   private int timerMachines = 10_000;
 
   @Option(
       names = "--bytes",
       paramLabel = "N",
-      description = "More bytes in each timer's command (default: 0).")
+      description = "Additional bytes in each timer's command (default: 0).")
   private int timerBytes;
 
   /** The maps that a node runs from its next start on. */
@@ -170,7 +171,7 @@ public final class LimitsCommand implements Callable<Integer> {
     state.finish();
     maps = 1;
     return figures
-        .add("repeated", "calls that failed, and were repeated", calls.repeated(), 0)
+        .add("repeated", "requests that failed and were retried", calls.repeated(), 0)
         .faultIf(
             part.equals("maps") && more > MAX_MORE_THREADS,
             "%s maps take %s more threads; allowed: %s".formatted(size, more, MAX_MORE_THREADS));

@@ -55,7 +55,7 @@ final class ManyMessagesScenario implements LargeStateScenario {
     while (tally.acknowledged() < count) {
       MeasurementWindow.awaitMoreThan(tally.acknowledged(), bench, tally);
       if (tally.failed() > 0) {
-        throw new IllegalStateException("a call failed: " + tally.firstFailure());
+        throw new IllegalStateException("a request failed: " + tally.firstFailure());
       }
       bench.progress().show("messages", tally.acknowledged(), messages);
     }

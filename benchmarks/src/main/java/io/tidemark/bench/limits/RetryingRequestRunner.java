@@ -51,7 +51,7 @@ public final class RetryingRequestRunner {
           throw new IllegalStateException(what + ": " + failed.cause(), failed.cause());
         }
         if (repeated++ == repeatedBefore) {
-          progress.report("repeats failed calls; the first: " + failed.cause().getMessage());
+          progress.report("retrying failed requests; the first failure: " + failed.cause().getMessage());
         }
         start(call, failed.number(), done, failures);
       }
@@ -59,7 +59,7 @@ public final class RetryingRequestRunner {
         seen = done.get();
         repliedAt = System.nanoTime();
       }
-      requirePatience(repliedAt, what + ": no call has succeeded");
+      requirePatience(repliedAt, what + ": no request has succeeded");
       cluster.checkNodes();
       progress.show(what, seen, count);
     }

@@ -49,6 +49,6 @@ record InNodeRequestMeasurement(
     return figures
         .add("lost", "commands lost", Math.max(0, missing), 0)
         .add("duplicates", "commands run twice", Math.max(0, -missing), 0)
-        .faultIf(missing != 0, "the machines have not run each command once");
+        .faultIf(missing != 0, "the state machines did not run each command exactly once");
   }
 }

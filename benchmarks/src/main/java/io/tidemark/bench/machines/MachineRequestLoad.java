@@ -146,7 +146,7 @@ final class MachineRequestLoad {
     stopped = true;
     sender.join(TimeUnit.SECONDS.toMillis(STOP_SECONDS));
     if (sender.isAlive() || !window.tryAcquire(plan.inFlight(), STOP_SECONDS, TimeUnit.SECONDS)) {
-      throw new IllegalStateException("calls got neither a reply nor a failure");
+      throw new IllegalStateException("requests got neither a reply nor a failure");
     }
     List<CompletionStage<Long>> last = IntStream.range(0, KEYS).mapToObj(this::read).toList();
     for (int key = 0; key < KEYS; key++) {
@@ -157,10 +157,10 @@ final class MachineRequestLoad {
     figures
         .add("lost", "commands lost", lost, 0)
         .add("duplicates", "commands run twice", duplicates, 0)
-        .add("failed", "calls that failed", tally.failed(), 0)
+        .add("failed", "requests that failed", tally.failed(), 0)
         .faultIf(lost > 0, lost + " commands were lost")
         .faultIf(duplicates > 0, duplicates + " commands ran twice")
         .faultIf(
-            tally.failed() > 0, tally.failed() + " calls failed; first: " + tally.firstFailure());
+            tally.failed() > 0, tally.failed() + " requests failed; first: " + tally.firstFailure());
   }
 }

@@ -40,8 +40,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "machines",
     description = {
-      "Calls 1,000 replicated state machines as fast as they reply. Then it kills leaders, and"
-          + " restarts them. A stall is the longest time that any call waited.",
+      "Sends requests to 1,000 replicated state machines as fast as they reply. Then it kills leaders, and"
+          + " restarts them. A stall is the longest time that any request waited.",
       "Meanwhile other callers compete for keys of a map and for locks. OpenSearch's checker decides"
           + " whether their history is linearizable."
     })
@@ -62,7 +62,8 @@ public final class MachinesBenchCommand implements Callable<Integer> {
       names = "--calls",
       paramLabel = "KIND",
       description =
-          "commands or queries, of counters; puts or gets, of the map; orders, on the nodes"
+          "The kind of request: commands or queries to counters, puts or gets to the map, or"
+ + " orders sent from the nodes"
               + " (default: ${DEFAULT-VALUE}).")
   private String calls = "commands";
 
@@ -75,25 +76,25 @@ public final class MachinesBenchCommand implements Callable<Integer> {
   @Option(
       names = "--in-flight",
       paramLabel = "N",
-      description = "Calls without a reply (default: ${DEFAULT-VALUE}).")
+      description = "Number of requests in flight (default: ${DEFAULT-VALUE}).")
   private int inFlight = 256;
 
   @Option(
       names = "--rate",
       paramLabel = "N",
-      description = "At most so many calls a second, in ten bursts (default: no limit).")
+      description = "Maximum number of requests per second, sent in ten bursts (default: no limit).")
   private int rate = Integer.MAX_VALUE;
 
   @Option(
       names = "--partitions",
       paramLabel = "N",
-      description = "Of the counters, and of the map (default: ${DEFAULT-VALUE}).")
+      description = "Number of partitions of the counters and of the map (default: ${DEFAULT-VALUE}).")
   private int partitions = 3;
 
   @Option(
       names = "--size",
       paramLabel = "BYTES",
-      description = "Of the values of puts and gets (default: ${DEFAULT-VALUE}).")
+      description = "Size of the values of puts and gets (default: ${DEFAULT-VALUE}).")
   private int size = 100;
 
   @Option(
@@ -113,7 +114,8 @@ public final class MachinesBenchCommand implements Callable<Integer> {
       names = "--callers",
       paramLabel = "N",
       description =
-          "Whose history is checked; 0 to measure only the rate (default: ${DEFAULT-VALUE}).")
+          "Number of callers whose history is checked for linearizability; 0 to measure"
+              + " only the rate (default: ${DEFAULT-VALUE}).")
   private int callers = 3;
 
   @Option(names = "--plant", description = "Plants a stale read, so that the check must fail.")

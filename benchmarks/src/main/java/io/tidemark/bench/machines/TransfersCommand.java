@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "transfers",
     description = {
-      "Measures the rate of transfers between two machines, and that of plain commands before and after. A"
+      "Measures the rate of transfers between two state machines, and that of plain commands before and after. A"
           + " transfer is a command and a message, each with an event. It counts when it has arrived.",
       "Then both run together while nodes are killed and restarted. A stall is the longest time that"
           + " one of them took."
@@ -45,7 +45,7 @@ public final class TransfersCommand implements Callable<Integer> {
   @Option(
       names = "--in-flight",
       paramLabel = "N",
-      description = "Commands without a reply, for both rates (default: ${DEFAULT-VALUE}).")
+      description = "Number of commands in flight, for both rates (default: ${DEFAULT-VALUE}).")
   private int inFlight = 256;
 
   @Option(
@@ -102,7 +102,7 @@ public final class TransfersCommand implements Callable<Integer> {
         .add("duplicates", "transfers that arrived twice", faults.duplicates(), 0)
         .faultIf(faults.lost() > 0, faults.lost() + " transfers were lost")
         .faultIf(faults.duplicates() > 0, faults.duplicates() + " transfers arrived twice")
-        .faultIf(tally.failed() > 0, "calls to wallets failed; first: " + tally.firstFailure());
+        .faultIf(tally.failed() > 0, "requests to wallets failed; first: " + tally.firstFailure());
   }
 
   private double plainRate(BenchCluster bench, RunResults checks) throws Exception {

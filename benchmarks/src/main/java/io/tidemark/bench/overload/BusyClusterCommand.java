@@ -53,7 +53,7 @@ public final class BusyClusterCommand implements Callable<Integer> {
   @Option(
       names = "--spinners",
       paramLabel = "N",
-      description = "Threads that only use a processor (default: ${DEFAULT-VALUE}).")
+      description = "Number of threads that only consume CPU time (default: ${DEFAULT-VALUE}).")
   private int spinners = 2;
 
   /** Sums of epochs. They also count a change that was undone before the next look. */

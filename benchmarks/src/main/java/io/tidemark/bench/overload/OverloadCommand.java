@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "overload",
     description = {
-      "Measures the capacity of machines and of entities, and then offers 2 and 10 times as much."
+      "Measures the capacity of state machines and of entities, and then offers 2 and 10 times as much."
           + " The entities are called through EntityCalls.",
       "It fails if less than 80 %% of the capacity is answered in time, if latency is not normal"
           + " 2 s after the load, or if a refused command has run."
@@ -60,14 +60,14 @@ public final class OverloadCommand implements Callable<Integer> {
       names = "--work",
       paramLabel = "MICROS",
       description =
-          "How long a machine's handler takes; an entity's takes four times as long"
+          "How long a state machine's handler takes; an entity's takes four times as long"
               + " (default: ${DEFAULT-VALUE}).")
   private int workMicros = 2_000;
 
   @Option(
       names = "--timeout",
       paramLabel = "S",
-      description = "Of each call (default: ${DEFAULT-VALUE}).")
+      description = "Timeout of each request (default: ${DEFAULT-VALUE}).")
   private int timeout = 2;
 
   @Override
@@ -103,7 +103,7 @@ public final class OverloadCommand implements Callable<Integer> {
       measure(name, load, figures);
       double others = ResourceUsageDelta.between(before, ResourceUsage.of(bench)).othersPercent();
       figures.add(name + "OthersCpuPercent", "  CPU share of other processes, %", others, 1);
-      figures.faultIf(!load.sumsAreRight(), name + ": the sums contradict the calls' results");
+      figures.faultIf(!load.sumsAreRight(), name + ": the sums contradict the replies");
     }
     return figures;
   }
@@ -118,9 +118,9 @@ public final class OverloadCommand implements Callable<Integer> {
     }
     double normal = latencyMs(load, capacity);
     figures
-        .add(name + "Capacity", name + ": capacity, calls/s", capacity, 0)
+        .add(name + "Capacity", name + ": capacity, requests/s", capacity, 0)
         .add(name + "NormalMs", "  normal latency, p90, ms", normal, 1)
-        .faultIf(Double.isNaN(normal), name + ": calls fail without overload");
+        .faultIf(Double.isNaN(normal), name + ": requests fail without overload");
     for (int factor : FACTORS) {
       Phase phase = load.offer(factor * capacity, time.seconds());
       // Later answers do not count: they would hide a low rate.
@@ -139,7 +139,7 @@ public final class OverloadCommand implements Callable<Integer> {
           .add(key + "Unknown", "    late, or outcome unknown", others, 0)
           .add(key + "AfterMs", "    latency 2 s later, p90, ms", after, 1)
           .faultIf(offered < 0.95 * factor, where + "the caller is too slow; raise --work")
-          .faultIf(phase.refused.acknowledged() == 0, where + "no call was refused")
+          .faultIf(phase.refused.acknowledged() == 0, where + "no request was refused")
           .faultIf(percent < LEAST_PERCENT, where + "too few answers in time")
           .faultIf(!(after <= 2 * normal + JITTER_MS), where + "latency is not normal afterwards");
     }

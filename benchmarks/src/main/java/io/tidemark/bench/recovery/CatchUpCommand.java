@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
           + " its disk, and restarts it: reports how fast it catches up, and what that costs the"
           + " writer.",
       "The time begins with the first bytes that the node gets, and ends when all its replicas are"
-          + " in sync. How long it took from when it was a member again until then is reported, too."
+          + " in sync. The delay between rejoining the cluster and the first bytes is reported separately."
     })
 public final class CatchUpCommand implements Callable<Integer> {
   private static final String TOPIC = "catchup";
@@ -58,13 +58,13 @@ public final class CatchUpCommand implements Callable<Integer> {
   @Option(
       names = "--gib",
       paramLabel = "N",
-      description = "How much is there to be caught up with (default: ${DEFAULT-VALUE}).")
+      description = "GiB that the restarted node has to copy (default: ${DEFAULT-VALUE}).")
   private double gib = 1;
 
   @Option(
       names = "--seconds",
       paramLabel = "S",
-      description = "How long the writer is measured before (default: ${DEFAULT-VALUE}).")
+      description = "How long the writer is measured before the kill (default: ${DEFAULT-VALUE}).")
   private int seconds = 10;
 
   @Override

@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "damage",
     description = {
-      "Writes at a fixed rate and reads along. Every --every seconds it flips one bit in a file of a"
+      "Writes at a fixed rate while consumers read. Every --every seconds it flips one bit in a file of a"
           + " random node, reads that partition from its start, and waits until the node has"
           + " replaced the damaged log. At the end everything is read back.",
       "It fails when a writer or a reader gets an error, when an acknowledged record is missing, and"
@@ -65,7 +65,7 @@ public final class DamageRepairCommand implements Callable<Integer> {
       names = "--every",
       paramLabel = "S",
       description =
-          "Seconds from one damage to the next, which waits for the repair of the one before"
+          "Seconds between two bit flips. Each flip also waits for the previous repair"
               + " (default: ${DEFAULT-VALUE}).")
   private int every = 10;
 
@@ -116,7 +116,7 @@ public final class DamageRepairCommand implements Callable<Integer> {
             .add("acknowledged", "acknowledged", tally.acknowledged(), 0)
             .faultIf(
                 readers.stream().anyMatch(it -> it.toCompletableFuture().isDone()),
-                "a reader that read along got an error")
+                "a concurrent reader got an error")
             .faultIf(!areReplicasIdentical(bench), "the replicas differ");
     MeasurementWindow.addLatencies(figures, "", "", tally.takeLatencies());
     tally.readBack(bench, TOPIC).addTo(figures, load.acks(), tally);

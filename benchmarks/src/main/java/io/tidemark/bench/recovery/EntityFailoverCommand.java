@@ -32,8 +32,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "entities",
     description = {
-      "Deposits into accounts, which are sharded entities of Akka on the replicated journal. It lets"
-          + " nodes fail, and reports when others answer for their accounts. At the end it reads"
+      "Deposits into accounts, which are sharded entities of Akka on the replicated journal. It"
+ + " injects node failures, and reports how long the accounts take to fail over."
+ + " At the end it reads"
           + " each account's events.",
       "overlap: answers of a failed node after others had taken over. lost: deposits that were"
           + " acknowledged and are missing."
@@ -52,8 +53,8 @@ public final class EntityFailoverCommand implements Callable<Integer> {
       names = "--fault",
       paramLabel = "FAULT",
       description =
-          "kill: the node's process is killed; cut: it does not reach the other nodes any more;"
-              + " suspend: it is stopped for 10 s, and continues; stop: it ends in order"
+          "kill: the node's process is killed; cut: a network partition isolates it;"
+              + " suspend: it is paused for 10 s; stop: it shuts down gracefully"
               + " (default: ${DEFAULT-VALUE}).")
   private String fault = "kill";
 
@@ -61,15 +62,15 @@ public final class EntityFailoverCommand implements Callable<Integer> {
       names = "--node",
       paramLabel = "NODE",
       description =
-          "controller: the one with the controller, and at first the shard coordinator; other: one"
-              + " without (default: ${DEFAULT-VALUE}).")
+          "The node that fails. controller: the node with the active controller, and at"
+              + " first the shard coordinator; other: another node (default: ${DEFAULT-VALUE}).")
   private String node = "other";
 
   @Option(
       names = "--by",
       paramLabel = "MEANS",
       description =
-          "tidemark: the module entities; akka: Akka's split-brain resolver with its defaults; both:"
+          "tidemark: Tidemark's fast failover; akka: Akka's split-brain resolver with its defaults; both:"
               + " one after the other (default: ${DEFAULT-VALUE}).")
   private String by = "tidemark";
 
@@ -82,14 +83,14 @@ public final class EntityFailoverCommand implements Callable<Integer> {
   @Option(
       names = "--rate",
       paramLabel = "N",
-      description = "Deposits a second, about (default: ${DEFAULT-VALUE}).")
+      description = "Approximate number of deposits per second (default: ${DEFAULT-VALUE}).")
   private int rate = 500;
 
   @Option(
       names = "--kills",
       paramLabel = "N",
       description =
-          "How often the fault strikes, one node after the other (default: ${DEFAULT-VALUE}).")
+          "Number of faults, injected into one node at a time (default: ${DEFAULT-VALUE}).")
   private int kills = 1;
 
   private final Map<Integer, NodeFaults> faults = new HashMap<>();

@@ -84,20 +84,21 @@ public final class FailoverCommand implements Callable<Integer> {
       names = "--kill",
       paramLabel = "NODE",
       description =
-          "leader: the one that leads the partitions; controller: the one with the controller,"
-              + " which follows them; both: one that is both (default: ${DEFAULT-VALUE}).")
+          "The node to kill. leader: the partitions' leader; controller: a follower that"
+              + " is the active controller; both: a leader that is also the active controller"
+              + " (default: ${DEFAULT-VALUE}).")
   private String kill = "leader";
 
   @Option(
       names = "--kills",
       paramLabel = "N",
-      description = "How often in a run (default: ${DEFAULT-VALUE}).")
+      description = "Number of kills in each run (default: ${DEFAULT-VALUE}).")
   private int kills = 5;
 
   @Option(
       names = "--down",
       paramLabel = "S",
-      description = "How long the node stays away, in seconds (default: ${DEFAULT-VALUE}).")
+      description = "How long the node stays down, in seconds (default: ${DEFAULT-VALUE}).")
   private int down = 5;
 
   @Option(
@@ -109,7 +110,7 @@ public final class FailoverCommand implements Callable<Integer> {
   @Option(
       names = "--warmup",
       paramLabel = "S",
-      description = "How long is written before the first kill (default: ${DEFAULT-VALUE}).")
+      description = "How long to write before the first kill (default: ${DEFAULT-VALUE}).")
   private int warmup = 10;
 
   private Victim victim;

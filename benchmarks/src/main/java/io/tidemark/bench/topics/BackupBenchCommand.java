@@ -42,8 +42,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "backup",
     description = {
-      "Restores a backlog into a second cluster, and reads one from a tiered topic. In turns with"
-          + " these, it reads the same objects from the store itself. A small backlog fits the nodes' caches.",
+      "Restores a backlog into a second cluster, and reads one from a tiered topic. For"
+          + " comparison, it also reads the same objects directly from the object store. A small"
+          + " backlog fits the nodes' caches.",
       "Then it writes to many partitions at a fixed rate and takes backups. It reports how long"
           + " each backup pauses commits. For the cost in throughput, see bench cost backup."
     })
@@ -64,19 +65,21 @@ public final class BackupBenchCommand implements Callable<Integer> {
   @Option(
       names = "--backlog",
       paramLabel = "MIB",
-      description = "Of values in each of the two topics (default: ${DEFAULT-VALUE}).")
+      description = "Total size of the values in each of the two topics (default: ${DEFAULT-VALUE}).")
   private int backlog = 1_024;
 
   @Option(
       names = "--paused-partitions",
       paramLabel = "N",
-      description = "Written to while it takes backups (default: ${DEFAULT-VALUE}).")
+      description = "Number of partitions that are written to during the backups (default:"
+          + " ${DEFAULT-VALUE}).")
   private int held = 100;
 
   @Option(
       names = "--backups",
       paramLabel = "N",
-      description = "How many count; as many come before them (default: ${DEFAULT-VALUE}).")
+      description = "Number of measured backups, which follow as many warm-up backups (default:"
+          + " ${DEFAULT-VALUE}).")
   private int backups = 20;
 
   @Override

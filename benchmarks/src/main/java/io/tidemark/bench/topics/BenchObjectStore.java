@@ -33,7 +33,8 @@ final class BenchObjectStore {
       names = "--store",
       paramLabel = "URL",
       description =
-          "For the backups: a directory, or s3://BUCKET/PREFIX (default: beside the nodes).")
+          "The object store for the backups: a directory, or s3://BUCKET/PREFIX (default:"
+              + " beside the nodes).")
   private String parent;
 
   private String url;

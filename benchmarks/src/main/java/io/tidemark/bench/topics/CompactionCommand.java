@@ -39,7 +39,7 @@ import picocli.CommandLine.Option;
       "Overwrites a fixed set of keys at a fixed rate, and reports the largest size of the topic's"
           + " files on a node. It fails above three times the live records plus two segments for"
           + " each partition.",
-      "Then it requests passes while it keeps writing, and reports the producer's latency during"
+      "Then it requests compaction passes while it keeps writing, and reports the producer's latency during"
           + " them and between them."
     })
 public final class CompactionCommand implements Callable<Integer> {
@@ -56,7 +56,8 @@ public final class CompactionCommand implements Callable<Integer> {
   @Option(
       names = "--keys",
       paramLabel = "N",
-      description = "A multiple of the partitions (default: ${DEFAULT-VALUE}).")
+      description = "Number of keys, which must be a multiple of --partitions (default:"
+          + " ${DEFAULT-VALUE}).")
   private int keys = 100_000;
 
   @Option(
@@ -68,7 +69,8 @@ public final class CompactionCommand implements Callable<Integer> {
   @Option(
       names = "--passes",
       paramLabel = "N",
-      description = "How many it requests for the latencies (default: ${DEFAULT-VALUE}).")
+      description = "Number of compaction passes during which latency is measured (default:"
+          + " ${DEFAULT-VALUE}).")
   private int passes = 5;
 
   @Override

@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "endtoend",
     description = {
-      "Writes, and reads along with a reader for each partition; reports how many records arrived,"
+      "Writes while one reader per partition reads. Reports how many records arrived,"
           + " and how long each took from the time at which it was to be sent until its reader had"
           + " it.",
       "Without --rate it writes as fast as the cluster acknowledges: the latencies are then those"
@@ -55,7 +55,7 @@ public final class EndToEndLatencyCommand implements Callable<Integer> {
   @Option(
       names = "--rate",
       paramLabel = "N",
-      description = "Records a second, to all partitions together; 0 for all that goes (default).")
+      description = "Records a second, to all partitions together; 0 for no limit (default).")
   private int rate;
 
   @Option(

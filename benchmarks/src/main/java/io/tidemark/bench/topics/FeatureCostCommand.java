@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "cost",
     description = {
-      "Compares the throughput with a feature and without it, in turns of a second.",
+      "Compares the throughput with a feature and without it, in alternating turns of one second.",
       "With metrics, one node is scraped in each turn. Transactions are committed every 100 ms.",
       "With backup, turns take three seconds. A backup follows each, so that no upload falls into"
           + " the other side's turn. If that backup takes long, the uploads have not kept up."
@@ -60,13 +60,13 @@ public final class FeatureCostCommand implements Callable<Integer> {
   @Option(
       names = "--pairs",
       paramLabel = "N",
-      description = "How many pairs of turns count (default: ${DEFAULT-VALUE}).")
+      description = "Number of measured pairs of turns (default: ${DEFAULT-VALUE}).")
   private int pairs = 45;
 
   @Option(
       names = "--warmup",
       paramLabel = "N",
-      description = "Pairs before those (default: ${DEFAULT-VALUE}).")
+      description = "Number of warm-up pairs (default: ${DEFAULT-VALUE}).")
   private int warmup = 30;
 
   @Override

@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "idle",
     description = {
-      "Makes a topic, writes nothing, and reports the CPU seconds a minute that each node takes, and"
+      "Creates a topic, writes nothing, and reports the CPU seconds a minute that each node takes, and"
           + " its heap after a garbage collection."
     })
 public final class IdleClusterCommand implements Callable<Integer> {
@@ -46,7 +46,7 @@ public final class IdleClusterCommand implements Callable<Integer> {
   @Option(
       names = "--partitions",
       paramLabel = "N",
-      description = "With a replica on each node (default: ${DEFAULT-VALUE}).")
+      description = "Number of partitions, each with a replica on every node (default: ${DEFAULT-VALUE}).")
   private int partitions = 100;
 
   @Option(

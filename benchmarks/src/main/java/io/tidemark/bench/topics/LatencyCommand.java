@@ -31,9 +31,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "latency",
     description = {
-      "Writes at a fixed rate, whatever becomes of the records before (an open loop), and reports how"
-          + " long acknowledgements took from the time at which each record was to be sent: one"
-          + " that waited behind a slow one counts with its whole wait.",
+      "Writes at a fixed rate without waiting for earlier records (an open loop), and reports how"
+          + " long acknowledgements took from the time at which each record was to be sent. This"
+          + " includes the time that a record waited behind a slow one.",
       "The producer's linger, 5 ms by default, is part of it; --linger 0 shows the cluster's own"
           + " share."
     })

@@ -57,7 +57,7 @@ public final class PartitionScaleCommand implements Callable<Integer> {
   @Option(
       names = "--partitions",
       paramLabel = "N",
-      description = "In topics of 100 (default: ${DEFAULT-VALUE}).")
+      description = "Number of partitions, created in topics of 100 (default: ${DEFAULT-VALUE}).")
   private int partitions = NewPartitions.MAX_PARTITIONS_IN_ALL;
 
   @Option(names = "--kill-controller", description = "Kills the active controller's node.")

@@ -33,9 +33,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "read",
     description = {
-      "Writes a backlog, and reads all of it again and again with one consumer. Tells how many"
+      "Writes a backlog, and reads all of it again and again with one consumer. Reports how many"
           + " records the consumer emitted in each second.",
-      "The operating systems' page cache has the records, if it is large enough."
+      "The operating system's page cache has the records, if it is large enough."
     })
 public final class ReadBacklogCommand implements Callable<Integer> {
   private static final String TOPIC = "read";
@@ -49,14 +49,14 @@ public final class ReadBacklogCommand implements Callable<Integer> {
       names = "--source",
       paramLabel = "NAME",
       description =
-          "Of class Consumer: plain, or committable with a commit of all offsets (default:"
+          "The Consumer source to use: plain, or committable with a commit of all offsets (default:"
               + " ${DEFAULT-VALUE}).")
   private String source = "plain";
 
   @Option(
       names = "--backlog",
       paramLabel = "MIB",
-      description = "Of values in all partitions together (default: ${DEFAULT-VALUE}).")
+      description = "Total size of the values in all partitions (default: ${DEFAULT-VALUE}).")
   private int backlog = 1_024;
 
   @Option(

@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "throughput",
     description = {
-      "Writes as fast as the cluster acknowledges, with 32 MiB on their way (a closed loop), and"
+      "Writes as fast as the cluster acknowledges, with 32 MiB in flight (a closed loop), and"
           + " reports how many records were acknowledged in each second.",
       "Latencies are those of a full queue; for others see bench latency. Records are counted at"
           + " the end, by their offsets. Each node needs disk space for all that is written."
@@ -50,7 +50,8 @@ public final class ThroughputCommand implements Callable<Integer> {
       names = "--producers",
       paramLabel = "N",
       description =
-          "How many share the 32 MiB, each with its own thread (default: ${DEFAULT-VALUE}).")
+          "Number of producers that share the 32 MiB, each with its own thread (default:"
+              + " ${DEFAULT-VALUE}).")
   private int producers = 1;
 
   @Option(

@@ -32,13 +32,14 @@ public final class LoadOptions {
   @Option(
       names = "--size",
       paramLabel = "BYTES",
-      description = "Of each record's value (default: ${DEFAULT-VALUE}).")
+      description = "Size of each record's value (default: ${DEFAULT-VALUE}).")
   private int size;
 
   @Option(
       names = "--partitions",
       paramLabel = "N",
-      description = "Written to in turn, with three replicas each (default: ${DEFAULT-VALUE}).")
+      description = "Number of partitions, written to round-robin, with three replicas each (default:"
+          + " ${DEFAULT-VALUE}).")
   private int partitions;
 
   @Option(names = "--acks", description = "all, leader or none (default: ${DEFAULT-VALUE}).")

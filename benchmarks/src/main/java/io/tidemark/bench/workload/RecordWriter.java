@@ -105,7 +105,7 @@ public final class RecordWriter {
       for (long number = 0; !stopped; number++) {
         long since = pace.await(number);
         if (since == SendSchedule.SKIPPED) {
-          tally.failed("more was on its way than the producer's memory takes");
+          tally.failed("the records in flight exceeded the producer's buffer memory");
         } else {
           send(number, since);
         }

@@ -198,7 +198,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
         selector.completedSends().forEach(sent -> written(sent.destinationId()));
         selector.completedReceives().forEach(this::received);
       } catch (IOException | RuntimeException | OutOfMemoryError | StackOverflowError e) {
-        warnings.warn(() -> "The port for Kafka's clients has a fault; it goes on: " + e);
+        warnings.warn(() -> "The port for Kafka's clients keeps running after an unexpected error: " + e);
       }
     }
     selector.close();
@@ -222,7 +222,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
       socket.socket().setKeepAlive(true);
       selector.register(id, socket);
     } catch (IOException | RuntimeException e) {
-      LOG.debug("A Kafka client was gone before it was served", e);
+      LOG.debug("A Kafka client disconnected before it was served", e);
       return;
     }
     KafkaConnection connection =

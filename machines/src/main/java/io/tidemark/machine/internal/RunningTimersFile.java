@@ -70,7 +70,7 @@ public final class RunningTimersFile implements TimerCrashGuard {
     for (String name : slots.split("\0+", -1)) {
       if (!name.isEmpty()) {
         warn.accept(
-            "The last process of this node ended while the timer %1$s ran. If that happens again, start all nodes with %2$s = [%1$s], which parks the timer"
+            "The last process of this node exited while the timer %1$s ran. If that happens again, start all nodes with %2$s = [%1$s], which parks the timer"
                 .formatted(ConfigUtil.quoteString(name), SETTING));
       }
     }

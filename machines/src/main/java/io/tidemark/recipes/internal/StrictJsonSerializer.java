@@ -55,7 +55,7 @@ public final class StrictJsonSerializer<V> implements Serializer<V>, Deserialize
     }
     if (!changes.ofKind(SchemaChangeStep.EmptyState.class).isEmpty()) {
       throw new IllegalArgumentException(
-          "only a machine has an empty state; remove changeEmptyState");
+          "only a state machine has an empty state; remove changeEmptyState");
     }
     return new StrictJsonSerializer<>(
         new ValueCodec.Factory(

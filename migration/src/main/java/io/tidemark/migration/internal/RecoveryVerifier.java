@@ -79,7 +79,7 @@ record RecoveryVerifier(
         last = event.number();
         count++;
         if (other == null || !comparison.isSameEvent(event, other)) {
-          throw MigrationErrors.ofEntity(id, "the target has another event at number " + last);
+          throw MigrationErrors.ofEntity(id, "the target has another event at sequence number " + last);
         }
         require(
             id,
@@ -88,7 +88,7 @@ record RecoveryVerifier(
             comparison.tagsOf(other));
       }
       if (found.next() != null) {
-        throw MigrationErrors.ofEntity(id, "the target has more events after number " + last);
+        throw MigrationErrors.ofEntity(id, "the target has more events after sequence number " + last);
       }
     }
     return new Proven(0, last, count, 0);
@@ -97,7 +97,7 @@ record RecoveryVerifier(
   void highest(String id, EntityFingerprint version) {
     long wanted = source.plugins().highest(id);
     require(id, "the highest sequence number", wanted, target.plugins().highest(id));
-    require(id, "the highest checked number", wanted, version.highest());
+    require(id, "the highest checked sequence number", wanted, version.highest());
   }
 
   Optional<Snapshot> snapshot(String id) {
@@ -142,7 +142,7 @@ record RecoveryVerifier(
         .latestSnapshot(id)
         .map(
             selected ->
-                "number %s with checksum %x"
+                "sequence number %s with checksum %x"
                     .formatted(
                         selected.metadata().sequenceNr(),
                         new Digest(payloads, id)

@@ -41,10 +41,10 @@ public enum MachineOperation {
   }
 
   public static MachineOperation readFrom(FieldReader in) {
-    NewerFormatException.check("call to a machine", (int) in.number(), VERSION);
+    NewerFormatException.check("request to a state machine", (int) in.number(), VERSION);
     long position = in.number();
     if (position < 0 || position >= ALL.size()) {
-      throw NewerFormatException.ofKind("call to a machine", position);
+      throw NewerFormatException.ofKind("request to a state machine", position);
     }
     return ALL.get((int) position);
   }

@@ -96,7 +96,7 @@ final class DiskHealthMonitor {
         + self
         + switch (state) {
           case HANGING ->
-              " hangs: a write or flush has not ended for "
+              " hangs: a write or flush has not completed for "
                   + limit
                   + ". "
                   + handsOver

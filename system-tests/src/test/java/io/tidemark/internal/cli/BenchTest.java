@@ -168,7 +168,7 @@ class BenchTest {
         start("latency --node-option=-Dtidemark.controller.election-timeout=1ms");
 
     assertEquals(1, bench.awaitExit(), bench::error);
-    assertTrue(bench.error().contains("ended by itself; the end of what it printed"), bench::error);
+    assertTrue(bench.error().contains("exited unexpectedly; its last output"), bench::error);
     assertTrue(bench.error().contains("election-timeout"), bench::error);
     bench.assertNothingLeft();
   }

@@ -64,7 +64,8 @@ final class NodeCommand implements Callable<Integer> {
 
   @Option(
       names = "--dir",
-      description = "Where the node keeps everything; made when missing. Required with storage.")
+      description = "The node's storage directory, which is created if it is missing. Required with"
+          + " storage.")
   private Path dir;
 
   @Option(names = "--no-storage", description = "The node gets no replicas and no vote.")
@@ -86,7 +87,7 @@ final class NodeCommand implements Callable<Integer> {
       description = "host:port of the nodes that form the cluster.")
   private List<String> seeds;
 
-  @Option(names = "--rack", description = "Where the node stands, for spreading replicas.")
+  @Option(names = "--rack", description = "The node's rack or availability zone, used to spread replicas.")
   private String rack = "";
 
   @Option(names = "--client-port", description = "The port for clients (default: a free one).")
@@ -123,7 +124,7 @@ final class NodeCommand implements Callable<Integer> {
   @Option(
       names = "--restore-time",
       paramLabel = "TIME",
-      description = "Takes the last backup at or before it, such as 2030-01-31T09:30:00Z.")
+      description = "Takes the last backup at or before this time, such as 2030-01-31T09:30:00Z.")
   private String restoreTime;
 
   @Option(names = "--config", description = "Further settings, in HOCON.")
@@ -155,7 +156,8 @@ final class NodeCommand implements Callable<Integer> {
       EscapingPrinter.out()
           .println(
               name
-                  + " starts again, because the other nodes gave it up, most of them are down, or its directory is outdated");
+                  + " starts again, because the other nodes downed it, most of them are down, or"
+                  + " its directory is outdated");
     }
     return 0;
   }

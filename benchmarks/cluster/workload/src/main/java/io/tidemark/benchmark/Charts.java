@@ -79,7 +79,7 @@ public final class Charts {
         MARGIN,
         47,
         "note",
-        "Median and range of runs in turns. Three nodes and the client share one machine.");
+        "Median and range of alternating runs. Three nodes and the client share one host.");
     int y = 56;
     for (String peer : PEERS) {
       if (all.stream().allMatch(it -> it.speedAgainst(peer).isEmpty())) {

@@ -34,7 +34,8 @@ import picocli.CommandLine.ParseResult;
 @Command(
     name = "cluster",
     mixinStandardHelpOptions = true,
-    description = "Measures clusters of three nodes on the loopback address, in turns.")
+    description = "Measures clusters of three nodes on the loopback address, alternating between the"
+        + " systems.")
 public final class ClusterBenchmark implements Callable<Integer> {
   private static final String TIDEMARK = "tidemark";
   private static final String COMMITTABLE = "tidemark-committable";
@@ -46,7 +47,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
 
   @Mixin private Plan plan;
 
-  @Option(names = "--runs", description = "Of each contestant; default: ${DEFAULT-VALUE}")
+  @Option(names = "--runs", description = "Number of runs of each system; default: ${DEFAULT-VALUE}")
   private int runs = 5;
 
   @Option(
@@ -68,7 +69,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
 
   @Option(
       names = "--jvm-options",
-      description = "For all JVMs of all contestants; default: ${DEFAULT-VALUE}")
+      description = "For all JVMs of all systems; default: ${DEFAULT-VALUE}")
   private String jvmOptions = "-XX:+UseParallelGC";
 
   @Option(

@@ -54,7 +54,7 @@ final class ContestantProcess {
     int code = process.waitFor();
     Runtime.getRuntime().removeShutdownHook(ending);
     if (code != 0) {
-      throw new IllegalStateException("%s ended with %s: %s".formatted(command, code, rest));
+      throw new IllegalStateException("%s exited with code %s: %s".formatted(command, code, rest));
     }
   }
 

@@ -150,7 +150,7 @@ public final class Nodes implements AutoCloseable {
       }
       for (int node = 0; node < processes.size(); node++) {
         if (!processes.get(node).isAlive()) {
-          throw new IllegalStateException("node " + node + " has ended while waiting for " + what);
+          throw new IllegalStateException("node " + node + " exited while waiting for " + what);
         }
       }
       if (System.nanoTime() - deadline > 0) {

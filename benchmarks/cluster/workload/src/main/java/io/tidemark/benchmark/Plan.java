@@ -104,7 +104,7 @@ public final class Plan {
   @Option(names = "--seconds", description = "Seconds measured; default: ${DEFAULT-VALUE}")
   public int seconds = 10;
 
-  @Option(names = "--warmup", description = "Seconds before those; default: ${DEFAULT-VALUE}")
+  @Option(names = "--warmup", description = "Seconds of warm-up; default: ${DEFAULT-VALUE}")
   public int warmUp = 20;
 
   @Option(
@@ -114,7 +114,7 @@ public final class Plan {
 
   @Option(
       names = "--in-flight",
-      description = "Calls of a state machine without a reply; default: ${DEFAULT-VALUE}")
+      description = "Number of state machine requests in flight; default: ${DEFAULT-VALUE}")
   public int inFlight = 256;
 
   @Option(

@@ -15,7 +15,7 @@ public enum ViolationKind {
   DIVERGED("diverged", "partitions whose replicas differ"),
   OVERLAP("overlap", "work of an entity's former owner"),
   NOT_LINEARIZABLE("notLinearizable", "keys or locks that are not linearizable"),
-  HEALTHY_NODES_ENDED("healthyNodesEnded", "healthy nodes that ended"),
+  HEALTHY_NODES_ENDED("healthyNodesEnded", "healthy nodes that exited"),
   STUCK("stuck", "not recovered, or not readable");
 
   private final String field;

@@ -101,7 +101,7 @@ final class ControlledShutdown {
           } else if (outcome == Outcome.UNANSWERED) {
             // The request failed before its timeout, as when the actor system is terminated
             // abruptly.
-            LOG.info("Node {} has ended without handing over its partitions", brokerId);
+            LOG.info("Node {} has shut down without handing over its partitions", brokerId);
           }
           return Done.getInstance();
         });

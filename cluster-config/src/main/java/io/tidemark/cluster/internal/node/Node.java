@@ -230,7 +230,7 @@ public final class Node implements Extension {
             () ->
                 ready.completeExceptionally(
                     new IllegalStateException(
-                        "Node %s has ended before it was ready".formatted(settings.brokerId()))));
+                        "Node %s shut down before it was ready".formatted(settings.brokerId()))));
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeClusterShutdown(),

@@ -24,14 +24,14 @@ final class FailoverReporter {
     failovers.add(
         new FailoverHistory.Entry(
             Instant.now(), node.id(), node.address(), measured.silent(), controller, downtime));
-    String silence = node.fenced() ? "it was silent" : "another node could not reach it";
+    String silence = node.fenced() ? "its heartbeats stopped" : "another node could not reach it";
     LOG.warn(
         "Node {} ({}) was fenced by {}, because {}. Its entities were unavailable for {} ms, and start on"
             + " other nodes now",
         node.id(),
         node.address(),
         controller < 0 ? "the controller" : "the controller on node " + controller,
-        measured.silent() ? silence : "its process ended",
+        measured.silent() ? silence : "its process exited",
         downtime.toMillis());
   }
 }

@@ -138,7 +138,8 @@ public final class PayloadSerialization {
     return new JournalException(
         ErrorCode.SERIALIZATION_FAILED,
         ("Entity %s: cannot deserialize '%s' with the serializer %s. The record is intact; add"
-                + " that serializer, or a migration for the class (%s)")
+                + " that serializer, or let it read the stored form of the class (schema"
+                + " evolution) (%s)")
             .formatted(persistenceId, payload.manifest(), payload.serializerId(), e),
         e);
   }

@@ -121,7 +121,7 @@ public class FailoverCore {
     }
     registered = self == null ? null : self.incarnation();
     return self != null && self.revoked()
-        ? shutDown("its lease was revoked, because it was silent or another node cannot reach it")
+        ? shutDown("its lease was revoked, because its heartbeats stopped or another node cannot reach it")
         : List.of();
   }
 
@@ -201,7 +201,7 @@ public class FailoverCore {
     reports.rule(rule(), cluster, effects);
     if (rule() != DowningRule.PROVIDER) {
       if (fallback.mustRestart()) {
-        return shutDown("it was cut off from most members for too long");
+        return shutDown("a network partition separated it from most members for too long");
       }
       if (now >= leaseEndsAt() && selector.isDecisionNear(cluster)) {
         return concede(cluster);
@@ -224,7 +224,7 @@ public class FailoverCore {
   private void takeOver(ClusterMembershipView cluster, long now, List<FailoverEffect> effects) {
     for (OtherMember member : cluster.others()) {
       if (fallback.removes(member)) {
-        down(member, "it is unreachable, and without a quorum most members decide", effects);
+        down(member, "it is unreachable, and without a controller quorum the majority of the members decides", effects);
       } else if (!fallback.protects(member)) {
         downOrRevoke(member, cluster, now, effects);
       }
@@ -305,7 +305,7 @@ public class FailoverCore {
       OtherMember member, ClusterMembershipView cluster, long now, List<FailoverEffect> effects) {
     RegisteredBroker broker = brokers.get(member.uid());
     if (isOver(member, now)) {
-      down(member, "its lease has ended", effects);
+      down(member, "its lease is no longer valid", effects);
     } else if (broker == null) {
       if (unreachable.hasLasted(member, unreachableTimeoutNanos)) {
         down(member, "it is unreachable, and the controller quorum does not know it", effects);
@@ -331,7 +331,8 @@ public class FailoverCore {
       RegisteredBroker loser = PartialPartitionResolver.loser(self, broker, cluster, brokers);
       if (reportedLinks.add(member.uid())) {
         String message =
-            "Node %s has not reached node %s for %s s, although both reach the controller. Node %s must end. Check the network between them";
+            "Node %s has not reached node %s for %s s, although both reach the controller."
+                + " Node %s will be downed. Check the network between them";
         long seconds = unreachableTimeoutNanos / 1_000_000_000;
         effects.add(
             new Report(true, message.formatted(self.id(), broker.id(), seconds, loser.id())));

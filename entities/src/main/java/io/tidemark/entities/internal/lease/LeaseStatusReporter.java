@@ -39,8 +39,8 @@ final class LeaseStatusReporter {
     } else if (!pauseReported && now - pausedSince >= (ran ? PAUSE_NANOS : START_NANOS)) {
       pauseReported = true;
       String message =
-          "Entities wait on node %s: no controller quorum confirms its session. They go on when most"
-              + " voters run and are reached from here";
+          "Entities wait on node %s: no controller quorum confirms its session. They"
+              + " resume when this node can reach a majority of the voters";
       out.add(new Report(true, message.formatted(brokerId)));
     }
   }
@@ -67,7 +67,9 @@ final class LeaseStatusReporter {
     String message = "";
     if (fallback.blocks()) {
       message =
-          "Entities wait on node %s: most members of the Akka cluster are silent, and may run them. Restore the network. If these members are gone, restart the remaining nodes";
+          "Entities wait on node %s: most members of the Akka cluster are unreachable, and"
+              + " may run them. Restore the network. If these members are gone, restart the"
+              + " remaining nodes";
     } else if (fallback.runsUntil() > now) {
       message =
           "Entities continue on node %s without a controller quorum, because it reaches most members. Failover is now as slow and as safe as Akka's own. Start the missing voters";

@@ -92,7 +92,7 @@ public final class JournalSources {
   private static JournalException purged(StreamId id) {
     return new JournalException(
         ErrorCode.EVENTS_DELETED,
-        "Entity %s: it was purged, and its numbers begin again. Start a new query at 1"
+        "Entity %s: it was purged, and its sequence numbers begin again. Start a new query at 1"
             .formatted(id.persistenceId()));
   }
 

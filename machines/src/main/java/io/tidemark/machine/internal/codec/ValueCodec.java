@@ -78,7 +78,7 @@ public final class ValueCodec {
         changes.all().forEach(this::check);
         AmbiguousSchemaChangeCheck.refuse(changes, bindings.loader());
       } catch (CodecException e) {
-        throw new CodecException("%s has a wrong migration: %s", owner, e.getMessage());
+        throw new CodecException("%s has an invalid schema change: %s", owner, e.getMessage());
       }
     }
 
@@ -109,7 +109,8 @@ public final class ValueCodec {
       }
       if (bindings.of(type) != null || TypeIntrospection.isOfLibrary(type)) {
         throw new CodecException(
-            "%s has a serializer of its own; migrate it there, or convert the class around it",
+            "%s has a serializer of its own; handle its schema evolution there, or convert"
+                + " the class around it",
             type.getName());
       }
       if (changes.ofFields(type).contains(change)
@@ -269,7 +270,7 @@ public final class ValueCodec {
             "%s cannot store %s: %s".formatted(type.owner, what, CodecException.reasonOf(e)), e);
       }
     }
-    throw new IllegalStateException("no version holds " + value.getClass());
+    throw new IllegalStateException("no schema version can represent " + value.getClass());
   }
 
   private Payload encode(Object value, Version version) throws IOException {

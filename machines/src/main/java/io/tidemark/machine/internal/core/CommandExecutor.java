@@ -157,7 +157,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
       String advice =
           actions < FAN_OUT_ACTIONS
               ? ""
-              : ". One step cannot hold its %s calls, messages and timers. Use a fan-out with a window: start some of them, and one more with each result (see the guide 'Sagas and external calls')"
+              : ". One step cannot hold its %s external calls, messages and timers. Use a fan-out with a window: start some of them, and one more with each result (see the guide 'Sagas and external calls')"
                   .formatted(actions);
       throw new MachineFailure(
           ErrorCode.MESSAGE_TOO_LARGE,
@@ -191,7 +191,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     if (pending >= MAX_PENDING) {
       throw new MachineFailure(
           ErrorCode.OVERLOADED,
-          "its partition has %s pending or parked messages and calls; allowed: %s. Retry later; 'tidemark status' shows what they wait for"
+          "its partition has %s pending or parked messages and external calls; allowed: %s. Retry later; 'tidemark status' shows what they wait for"
               .formatted(pending, MAX_PENDING));
     }
   }

@@ -121,7 +121,7 @@ public final class MachineHost<S> implements ReplicatedState {
     } else if (kind == MonotonicClusterTime.KIND) {
       parts.clusterTime.apply(record);
     } else {
-      throw NewerFormatException.ofKind("record of a machine", kind);
+      throw NewerFormatException.ofKind("record of a state machine", kind);
     }
   }
 

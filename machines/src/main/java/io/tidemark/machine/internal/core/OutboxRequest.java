@@ -42,7 +42,7 @@ public record OutboxRequest(Action action, String outbox, long offset, int epoch
   }
 
   public static String eventName(String id, long number) {
-    return "event %s of machine '%s'".formatted(number, id);
+    return "event %s of state machine '%s'".formatted(number, id);
   }
 
   public MachineCall call() {

@@ -136,7 +136,7 @@ class ListsAndHoldsTest {
   void a_condition_that_throws_fails_its_command_and_holds_up_the_fill_until_the_machine_changes() {
     start(PLAIN, 1, 2);
     start(PLAIN.withList("l", it -> 1 / (it - 1) >= 0));
-    assertThat(page().reason()).contains("fails at machine 'm1'");
+    assertThat(page().reason()).contains("fails at state machine 'm1'");
     assertEquals(ErrorCode.HANDLER_FAILED, partition.run("m2", new Put(1)).error());
 
     partition.run("m1", new Put(5));

@@ -40,7 +40,7 @@ final class MachineRoutes {
       throw request.wrong("from", "the cursor that the previous page returned");
     }
     return type.read(
-            "Reading machine '%s'".formatted(id),
+            "Reading state machine '%s'".formatted(id),
             type.partitionOf(id),
             MachineView.request(id, from))
         .thenCompose(it -> ParkedAtReceiverSearch.addTo(MachineView.decode(it), request, cluster))
@@ -80,7 +80,7 @@ final class MachineRoutes {
             request.name("command"),
             StandardCharsets.UTF_8.encode(request.has("json") ? request.text("json") : "{}"));
     return type.change(
-            "Sending %s to machine '%s'".formatted(json.type(), id),
+            "Sending %s to state machine '%s'".formatted(json.type(), id),
             new MachineCall(MachineOperation.OPERATOR_COMMAND, id, "", json))
         .thenApply(reply -> Map.of("reply", StoredValueFormatter.ofReply(reply)));
   }

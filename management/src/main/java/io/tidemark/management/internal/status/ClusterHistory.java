@@ -38,7 +38,7 @@ public final class ClusterHistory {
     ISR_SHRANK(Severity.WARNING, "Node %s left the in-sync replicas of %s"),
     ISR_EXPANDED(Severity.INFO, "Node %s is in sync in %s"),
     CREATED(Severity.INFO, "Node %s is the first leader of %s"),
-    DIED(Severity.WARNING, "Node %s was fenced, because its process ended"),
+    DIED(Severity.WARNING, "Node %s was fenced, because its process exited"),
     EXPIRED(
         Severity.WARNING, "Node %s was fenced, because the controller got no heartbeats from it"),
     STOPPING(Severity.INFO, "Node %s is shutting down"),

@@ -81,11 +81,11 @@ async function changeAll(query, method, verb) {
 
 const discardEffect = type => type === 'tidemark.jobs'
   ? 'A discarded run is skipped, and its job continues with the next run.'
-  : 'Discarded work is never attempted again. If the state machine that made a call or sent a message has an onFailure handler for it, that handler runs.';
+  : 'Discarded work is never attempted again. If the state machine that made an external call or sent a message has an onFailure handler for it, that handler runs.';
 
 async function discard(query) {
   const effect = discardEffect(query.type);
-  if (await confirmed(`Discard ${query.key} of machine ${query.id}?`, effect, 'Discard')) run(() => changeWork(query, 'DELETE', 'The work is discarded.'));
+  if (await confirmed(`Discard ${query.key} of state machine ${query.id}?`, effect, 'Discard')) run(() => changeWork(query, 'DELETE', 'The work is discarded.'));
 }
 
 const CHANGES = {

@@ -44,7 +44,7 @@ const machineView = ({stateType, state, problem, work, hasMoreWork, timeline}) =
     el('h3', 'State'),
     problem ? el('p.reason', `The state is not shown: ${problem}`) : el('pre', `${stateType} ${indented(state)}`.trim())));
 
-const parkedTable = (type, parked) => table(['Machine', 'Parked work', 'Attempts', 'Last failure'], parked.map(({machineId, work}) => [
+const parkedTable = (type, parked) => table(['State machine', 'Parked work', 'Attempts', 'Last failure'], parked.map(({machineId, work}) => [
   machineLink(type, machineId),
   [el('b', work.type), el('p.muted', work.name, ' ', work.otherId && machineLink(work.otherType, work.otherId, `${work.otherType} ${work.otherId}`))],
   number(work.progress.attempts), el('code', work.progress.reason)]));

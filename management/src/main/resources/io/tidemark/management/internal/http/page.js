@@ -8,7 +8,7 @@ const SEARCH_REQUESTS = 30;
 const SEARCH_RECORDS = 50;
 const MAX_IN_URI = 500;
 const RATE_SAMPLES = 60;
-const TITLES = {partitions: 'Partitions', partition: 'Partition', topics: 'Topics', topic: 'Topic', groups: 'Consumer groups', group: 'Group', records: 'Records', machine: 'Machine', entity: 'History', logging: 'Log levels of this node'};
+const TITLES = {partitions: 'Partitions', partition: 'Partition', topics: 'Topics', topic: 'Topic', groups: 'Consumer groups', group: 'Group', records: 'Records', machine: 'State machine', entity: 'History', logging: 'Log levels of this node'};
 
 /** Replaced at each change, so that late answers for an earlier one can be dropped. */
 let place;
@@ -172,7 +172,7 @@ function navigate() {
   document.querySelectorAll('[data-views]').forEach(it => it.hidden = !it.dataset.views.split(' ').includes(view));
   document.querySelectorAll('header nav a').forEach(it => it.setAttribute('aria-current', it.hash.startsWith(`#${view}`) && 'page'));
   document.querySelectorAll('#search input, #lookup input, #inspect input, #filter').forEach(it => it.value = query[it.name] ?? '');
-  show('title', view === 'machine' && !query.id ? 'Machines' : `${TITLES[view]} ${query.id ?? ''}`);
+  show('title', view === 'machine' && !query.id ? 'State machines' : `${TITLES[view]} ${query.id ?? ''}`);
   document.body.dataset.view = view;
   showCommands({});
   ['table', 'tabs', 'note', 'error', 'outcome'].forEach(id => show(id));

@@ -31,13 +31,13 @@ function showStatus({healthy, summary, problems, reportedBy, featureLevel, count
   show('nodes', nodes.map(nodeCard));
   show('events', events.map(eventItem));
   show('type-names', machines.map(it => el('option', it.type)));
-  show('types', table(['Type', 'Machines', 'In memory', 'Timers', 'Pending', 'Parked', 'Partitions led', 'Replicas loaded'], machines.map(it => [
+  show('types', table(['Type', 'State machines', 'In memory', 'Timers', 'Pending', 'Parked', 'Partitions led', 'Replicas loaded'], machines.map(it => [
     link(it.type, 'machine', {type: it.type}), number(it.machines), number(it.inMemory), number(it.timers),
     number(it.pending), it.parked > 0 ? pill('WARNING', number(it.parked)) : '0',
     pill(it.led < it.partitions ? 'CRITICAL' : 'GOOD', `${it.led} of ${it.partitions}`),
     pill(it.loaded < it.replicas ? 'WARNING' : 'GOOD', `${it.loaded} of ${it.replicas}`)])));
   show('failovers', table(['Time', 'Fenced', 'Reason', 'Decided by', 'Entities were unavailable for'], failovers.map(it => [
-    time(it.timeMs), `Node ${it.node}`, it.silent ? 'Its session timed out' : 'Its process ended',
+    time(it.timeMs), `Node ${it.node}`, it.silent ? 'Its session timed out' : 'Its process exited',
     it.controller < 0 ? '–' : `Node ${it.controller}`, `${number(it.downtimeMs)} ms`])));
 }
 

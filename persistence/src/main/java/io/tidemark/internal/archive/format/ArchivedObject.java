@@ -49,7 +49,7 @@ public record ArchivedObject(
     ByteBuffer encoded = wholeTrailer(folder, name, bytes.slice().position(batches).slice());
     ObjectTrailer trailer = parse(folder, name, () -> ObjectTrailer.decode(encoded));
     if (trailer == null) {
-      throw folder.damaged(name, "its trailer is cut off, or has a wrong checksum");
+      throw folder.damaged(name, "its trailer is truncated, or has a wrong checksum");
     }
     RemotePartInstalled state = trailer.state();
     if (state.endOffset() != name.whole().end()

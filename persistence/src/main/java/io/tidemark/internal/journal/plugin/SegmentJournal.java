@@ -150,7 +150,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
   private StorageException refusal(ActorRef actor) {
     return storage.isTemporary()
         ? new StorageException(
-            "%s cannot use the journal %s: tidemark.broker.storage is off, so its events would end with this node. Use the replicated journal (docs/how-to/entities.md)"
+            "%s cannot use the journal %s: tidemark.broker.storage is off, so its events would be lost when this node shuts down. Use the replicated journal (docs/how-to/entities.md)"
                 .formatted(actor.path().toStringWithoutAddress(), path))
         : RelocatableActorDetector.refusal(actor, path);
   }

@@ -178,7 +178,7 @@ public class Segment implements FileRegion.Source {
             return taken;
           } catch (ClosedChannelException e) {
             // The pool would try again, but the target may have taken some of the bytes.
-            throw new IOException("the transfer from " + file + " was cut off", e);
+            throw new IOException("the transfer from " + file + " was interrupted", e);
           }
         });
   }

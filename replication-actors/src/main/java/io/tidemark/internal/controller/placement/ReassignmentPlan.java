@@ -27,7 +27,7 @@ public record ReassignmentPlan(List<Move> moves, int running, Map<Obstacle, Inte
     HEAL("away from lost nodes"),
     DRAIN("away from draining nodes"),
     GROW("to more replicas, because the cluster has grown"),
-    HOST("to nodes that run their machines"),
+    HOST("to nodes that run their state machines"),
     CANCEL("back, because their moves are no longer needed"),
     DISK("away from full disks"),
     RACKS("into more racks"),

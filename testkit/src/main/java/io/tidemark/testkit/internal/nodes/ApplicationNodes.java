@@ -282,7 +282,7 @@ public final class ApplicationNodes {
     children.forEach(ProcessHandle::destroyForcibly);
     if (hangs) {
       throw new IllegalStateException(
-          "Node %s did not end within %s s after SIGTERM, and was killed. See %s"
+          "Node %s did not exit within %s s after SIGTERM, and was killed. See %s"
               .formatted(id, ConditionPoller.TIMEOUT.toSeconds(), log(id)));
     }
   }

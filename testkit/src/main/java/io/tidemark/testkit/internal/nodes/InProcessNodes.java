@@ -283,7 +283,7 @@ public final class InProcessNodes {
         remove(id);
         start(id);
       } catch (RuntimeException e) {
-        LOG.error("node {} does not start again", id, e);
+        LOG.error("node {} could not be restarted", id, e);
       }
     }
   }

@@ -88,7 +88,7 @@ final class IterationOrderVariation {
     Process process = builder.redirectErrorStream(true).start();
     try {
       if (process.onExit().completeOnTimeout(process, 1, TimeUnit.MINUTES).join().isAlive()) {
-        throw new IOException("attaching takes over a minute");
+        throw new IOException("attaching the Java agent took more than a minute");
       }
       if (process.exitValue() != 0) {
         throw new IOException(

@@ -26,7 +26,7 @@ public final class MachineSimulationRunner<S> {
     this.older = older == null ? null : new ReleaseUnderTest<>(older);
     if (older != null && !older.type().name().equals(spec.type().name())) {
       throw new IllegalArgumentException(
-          "the releases have the types '%s' and '%s', which share no machines; keep the name"
+          "the releases have the types '%s' and '%s', which share no state machines; keep the name"
               .formatted(older.type().name(), spec.type().name()));
     }
   }

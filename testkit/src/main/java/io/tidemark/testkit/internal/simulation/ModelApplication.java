@@ -132,7 +132,7 @@ public final class ModelApplication {
     jumpWhile(this::hasWork);
     if (hasCalls() && !settle()) {
       throw new AssertionError(
-          "A call never ends. Let its stub answer, limit its attempts and add an onFailure handler, or end it with a timer. "
+          "An external call never completes. Let its stub answer, limit its attempts and add an onFailure handler, or end it with a timer. "
               + parked());
     }
     stubs.hasFaults = false;
@@ -231,7 +231,7 @@ public final class ModelApplication {
   private void runUntilIdle() {
     stubs.collect();
     leaders().forEach(ModelNode::tickNow);
-    time.runUntil("the machines stop sending messages and making calls", this::isIdle);
+    time.runUntil("the state machines stop sending messages and making external calls", this::isIdle);
     if (any(it -> it.messages().parked() > 0 || it.parked() > it.calls().pending())
         || parkedWork().anyMatch(it -> !it.isExternalCall())) {
       throw new AssertionError("Work is parked. " + parked());
@@ -279,7 +279,7 @@ public final class ModelApplication {
     return parkedWork()
         .sorted(Comparator.comparing(ParkedWorkEntry::isExternalCall))
         .limit(MAX_PARKED_SHOWN)
-        .map(it -> "%s of machine '%s': %s".formatted(it.command(), it.id(), it.reason()))
+        .map(it -> "%s of state machine '%s': %s".formatted(it.command(), it.id(), it.reason()))
         .collect(Collectors.joining("; "));
   }
 

@@ -136,7 +136,7 @@ public final class ModelCluster {
       }
       case 2 -> {
         node.isCutOff = true;
-        fail(node, "is cut off", "is connected again", () -> node.isCutOff = false);
+        fail(node, "is isolated by a network partition", "is connected again", () -> node.isCutOff = false);
       }
       case 3 -> elect();
       default -> {

@@ -64,7 +64,7 @@ public final class ModelMachines<S> {
   public Object ask(String id, Object call) {
     List<MachineReply> replies = new ArrayList<>();
     send(id, call, replies::add);
-    time.runUntil("a reply from '" + id + "'", () -> !replies.isEmpty());
+    time.runUntil("state machine '" + id + "' replies", () -> !replies.isEmpty());
     MachineReply reply = replies.get(0);
     if (reply == null || reply.value() == null) {
       throw new AssertionError(failureOf(id, call, reply));

@@ -104,9 +104,9 @@ public final class VirtualTime {
         fail("The simulation has failed: " + e, e);
       }
       if (spent > 60_000 * MS) {
-        fail("Not within a minute: " + what, null);
+        fail("Timed out after a minute of virtual time, waiting until: " + what, null);
       } else if (count > MAX_EVENTS) {
-        fail("Not within %s steps: %s".formatted(MAX_EVENTS, what), null);
+        fail("Gave up after %s simulation steps, waiting until: %s".formatted(MAX_EVENTS, what), null);
       }
     }
     requireNoFailure();

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
     versionProvider = VersionProvider.class,
     description = {
       "Takes a backup now, and waits until all of it is in the store. The nodes need --backup.",
-      "All but the list of the cluster's own store need a node with --http-allow-changes.",
+      "Every action except listing the cluster's own store needs a node with --http-allow-changes.",
       "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
     })
 public final class BackupCommand implements Callable<Integer> {
@@ -34,7 +34,7 @@ public final class BackupCommand implements Callable<Integer> {
       arity = "0..1",
       paramLabel = "list|verify",
       description = {
-        "list: prints the moments that can be restored.",
+        "list: prints the points in time that can be restored.",
         "verify: reads and checks all backups. Exit code 1 if an object is damaged or missing."
       })
   private String action = "";

@@ -157,7 +157,7 @@ public final class MachineCommand implements Callable<Integer> {
     require(
         forOne + forType <= 1 && !(retryAll && discardAll),
         "These options cannot be combined; choose one action");
-    require(forOne == 0 || !id.isEmpty(), "--retry, --discard and --send need the machine's ID");
+    require(forOne == 0 || !id.isEmpty(), "--retry, --discard and --send need the state machine's ID");
     require(
         forType == 0 || id.isEmpty(),
         "--cause, --list, --describe and --discard-messages-to concern the whole type; give no ID");
@@ -278,10 +278,10 @@ public final class MachineCommand implements Callable<Integer> {
     int missing = 0;
     for (String key : keys) {
       if (api.call(method, path("parked") + "&key=" + encode(key), "found").asBoolean()) {
-        EscapingPrinter.out().printf("%s '%s' of machine '%s'%n", done, key, id);
+        EscapingPrinter.out().printf("%s '%s' of state machine '%s'%n", done, key, id);
       } else {
         EscapingPrinter.err()
-            .printf("Machine '%s' has no parked work with the key '%s'%n", id, key);
+            .printf("State machine '%s' has no parked work with the key '%s'%n", id, key);
         missing++;
       }
     }

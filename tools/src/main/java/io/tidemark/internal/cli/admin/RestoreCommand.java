@@ -49,7 +49,8 @@ public final class RestoreCommand implements Callable<Integer> {
       names = "--time",
       paramLabel = "TIME",
       description =
-          "Takes the last backup at or before it, such as 2030-01-31T09:30:00Z (default: the latest).")
+          "Takes the last backup at or before this time, such as 2030-01-31T09:30:00Z"
+              + " (default: the latest).")
   private String time = "";
 
   @Option(

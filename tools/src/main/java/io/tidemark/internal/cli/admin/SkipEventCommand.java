@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
     mixinStandardHelpOptions = true,
     versionProvider = VersionProvider.class,
     description = {
-      "Lets an outbox or a projection pass the event at which it fails. 'status' names the event.",
+      "Lets an outbox or a projection skip the event at which it fails. 'status' names the event.",
       "The node must allow changes (node --http-allow-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
     })
 public final class SkipEventCommand implements Callable<Integer> {

@@ -68,7 +68,8 @@ final class StatusFormatter {
       lines.add(
           String.format(
               Locale.ROOT,
-              "Machine type '%s': %,d machines, %,d timers, %,d pending, %,d parked; %d of %d partitions led, %d of %d replicas loaded",
+              "Machine type '%s': %,d state machines, %,d timers, %,d pending, %,d parked;"
+                  + " %d of %d partitions led, %d of %d replicas loaded",
               summary.type(),
               summary.machines(),
               summary.timers(),

@@ -82,7 +82,8 @@ public final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--dir",
       description =
-          "Where the nodes keep everything, empty or new; kept (default: a temporary one).")
+          "An empty or new directory for the nodes' data, which is kept afterwards"
+              + " (default: a temporary one).")
   private Path dir;
 
   @Option(names = "--watch", description = "Opens the dashboard in a browser, and runs slowly.")

@@ -52,7 +52,7 @@ final class DemoWatchMode {
       TimeUnit.SECONDS.sleep(LAST_LOOK_SECONDS);
     } else {
       System.console()
-          .readLine("The cluster still runs. Press Enter to end it and see the result. ");
+          .readLine("The cluster still runs. Press Enter to shut it down and see the result. ");
     }
   }
 }

@@ -156,7 +156,7 @@ public final class ProcessCluster {
   public void checkNodes() {
     OptionalInt ended = nodes.exitedNode();
     if (ended.isPresent()) {
-      throw new IllegalStateException("node " + ended.getAsInt() + " ended by itself");
+      throw new IllegalStateException("node " + ended.getAsInt() + " exited unexpectedly");
     }
   }
 

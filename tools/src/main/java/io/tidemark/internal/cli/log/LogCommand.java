@@ -33,7 +33,8 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     versionProvider = VersionProvider.class,
     description = {
-      "Looks into storage directories, also copies and ones in use. It does not change them.",
+      "Inspects storage directories, including copies and directories in use. It does not"
+          + " change them.",
       "Exit code 1 when something is damaged or not supported, 2 when the command line is wrong."
     },
     subcommands = {
@@ -66,7 +67,7 @@ public final class LogCommand implements Runnable {
         description = "Only this persistence id; repeatable.")
     private List<String> ids = new ArrayList<>();
 
-    @Option(names = "--json", description = "Tells everything as lines of JSON.")
+    @Option(names = "--json", description = "Prints the output as lines of JSON.")
     private boolean json;
 
     private int run(InspectionOutput.Task task, InspectionOutput.Range range) throws Exception {
@@ -124,8 +125,8 @@ public final class LogCommand implements Runnable {
       mixinStandardHelpOptions = true,
       versionProvider = VersionProvider.class,
       description =
-          "Reads everything and checks every checksum, the order of entries and segments, the"
-              + " marks, the record batches and the snapshots.")
+          "Reads everything and checks every checksum, the order of entries and segments,"
+              + " each log's checkpoint file ('marks'), the record batches and the snapshots.")
   static final class VerifyLogs implements Callable<Integer> {
     @Mixin private Selection selection;
 

@@ -542,7 +542,7 @@ public final class GroupMemberCore {
     left = true;
     failCommits(
         commits.refused(),
-        new Failed(ErrorCode.CLIENT_CLOSED, "the consumer ended before the offset was committed"),
+        new Failed(ErrorCode.CLIENT_CLOSED, "the consumer stopped before the offset was committed"),
         out);
     out.add(new Left());
   }

@@ -127,7 +127,7 @@ public final class SessionCore {
           return;
         }
       }
-      throw new IllegalArgumentException("a call cannot have the kind " + call.kind());
+      throw new IllegalArgumentException("a request cannot have the kind " + call.kind());
     }
   }
 

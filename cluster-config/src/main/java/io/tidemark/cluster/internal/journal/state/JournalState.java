@@ -218,7 +218,9 @@ public final class JournalState implements ReplicatedState {
   private static ByteBuffer closed() {
     return Result.failure(
         ErrorCode.JOURNAL_FENCED,
-        "a migration into this journal has not finished, or its entities have moved to another one. Nothing was written. To use this journal, stop the application, and run the migration into it until it prints Done");
+        "a journal migration into this journal has not finished, or its entities have"
+            + " moved to another one. Nothing was written. To use this journal, stop the"
+            + " application, and run the migration into it until it prints Done");
   }
 
   private ByteBuffer append(Append append) {
@@ -340,7 +342,7 @@ public final class JournalState implements ReplicatedState {
         || !releases && currentLimit < 0 && compactionLimits.size() >= MAX_COMPACTION_LIMITS) {
       return Result.failure(
           ErrorCode.INVALID_REQUEST,
-          "allowed are %s outboxes with names of 249 characters; remove one"
+          "a journal can have at most %s outboxes, with names of up to 249 characters; remove one"
               .formatted(MAX_COMPACTION_LIMITS));
     }
     if (releases && currentLimit >= 0) {

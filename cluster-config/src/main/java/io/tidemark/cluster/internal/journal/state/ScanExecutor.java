@@ -107,7 +107,7 @@ final class ScanExecutor {
     try {
       scan = ScanRequest.decode(query);
     } catch (IllegalArgumentException e) {
-      answer.accept(JournalCommand.Result.failure(ErrorCode.INVALID_REQUEST, "this is no scan"));
+      answer.accept(JournalCommand.Result.failure(ErrorCode.INVALID_REQUEST, "the scan request is malformed"));
       return;
     }
     LogPosition from = scan.from();

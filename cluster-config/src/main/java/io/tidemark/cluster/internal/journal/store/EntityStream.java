@@ -219,11 +219,11 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
         head.number() >= number
             ? "%s has written up to %s. The entity runs twice, or a write has arrived late"
                 .formatted(writer, head.number())
-            : "its highest number is %s. It was purged, or an earlier write has failed"
+            : "its highest sequence number is %s. It was purged, or an earlier write has failed"
                 .formatted(head.number());
     return failure(
         ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-        "the journal refuses number %s from node %s, because %s. Nothing was written; the entity must recover again"
+        "the journal refuses sequence number %s from node %s, because %s. Nothing was written; the entity must recover again"
             .formatted(number, streams.node(), reason));
   }
 

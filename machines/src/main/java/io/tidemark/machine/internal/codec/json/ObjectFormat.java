@@ -139,7 +139,7 @@ public final class ObjectFormat implements JsonFormat {
       throw CodecException.inField(
           type,
           name,
-          "the migration's value %s is no %s".formatted(value, declared.getSimpleName()));
+          "the schema change's value %s is not of type %s".formatted(value, declared.getSimpleName()));
     }
   }
 
@@ -155,7 +155,7 @@ public final class ObjectFormat implements JsonFormat {
   private String unused(String name) {
     if (find(name) >= 0) {
       throw CodecException.inField(
-          type, name, "it would be stored twice; check the class and its migrations");
+          type, name, "it would be stored twice; check the class and its schema changes");
     }
     return name;
   }

@@ -114,7 +114,8 @@ public record SchemaHistory(List<SchemaChangeStep> all, ValueConverters converte
                   own -> opaque.hasRawClass(own.type()) && own.version() == conversion.version());
       if (!isReplaced && contains(opaque, conversion.type(), new HashSet<>())) {
         throw new CodecException(
-            "%s has a serializer of its own, which skips the conversion of %s; give it a copy of that class, or migrate it as a whole",
+            "%s has a serializer of its own, which skips the conversion of %s; give it a"
+                + " copy of that class, or handle the schema evolution of the whole class",
             opaque.getRawClass().getSimpleName(), conversion.type().getSimpleName());
       }
     }

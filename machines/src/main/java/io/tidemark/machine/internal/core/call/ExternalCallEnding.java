@@ -55,7 +55,7 @@ public record ExternalCallEnding(Kind kind, String detail) {
     FieldReader in = new FieldReader(headers.get(0).value());
     long kind = in.number();
     if (kind < 0 || kind >= KINDS.size()) {
-      throw NewerFormatException.ofKind("end of a call", kind);
+      throw NewerFormatException.ofKind("end of an external call", kind);
     }
     return new ExternalCallEnding(KINDS.get((int) kind), in.text());
   }

@@ -59,7 +59,7 @@ public record StoredFailure(
   public static StoredFailure read(FieldReader in) {
     long kind = in.number();
     if (kind < 0 || kind >= KINDS.size()) {
-      throw NewerFormatException.ofKind("failure of a call", kind);
+      throw NewerFormatException.ofKind("failure of an external call", kind);
     }
     return new StoredFailure(KINDS.get((int) kind), in.text(), in.number(), in.text(), in.text());
   }

@@ -163,7 +163,7 @@ final class ListBackfill<S> {
     } catch (MachineFailure e) {
       retries.add(id);
       String reason =
-          "its fill fails at machine '%s', and retries: %s".formatted(id, e.getMessage());
+          "its backfill fails at state machine '%s', and retries: %s".formatted(id, e.getMessage());
       if (failures.put(id, new MachineFailure(e.error, reason)) == null) {
         list.note(id, reason);
       }

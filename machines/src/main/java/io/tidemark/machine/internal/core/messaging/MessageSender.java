@@ -128,7 +128,7 @@ public final class MessageSender {
       // A result contains its request.
       int most = host.maxBytes() / (message.wantsResult() ? 2 : 1);
       if (parked > most) {
-        String what = "its message %s to machine '%s' of type '%s'";
+        String what = "its message %s to state machine '%s' of type '%s'";
         MachineFailure.requireFits(
             parked, most, what.formatted(command.type(), message.id(), message.type()));
       }

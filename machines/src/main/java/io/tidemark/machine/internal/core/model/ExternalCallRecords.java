@@ -39,10 +39,10 @@ public final class ExternalCallRecords {
   public static String checked(String key) {
     if (key.startsWith(GENERATED)) {
       throw new IllegalArgumentException(
-          "the key '%.50s' of a call must not start with '#', which is reserved for generated keys"
+          "the key '%.50s' of an external call must not start with '#', which is reserved for generated keys"
               .formatted(key));
     }
-    return MachineCall.checked("key of a call", key, MAX_KEY_LENGTH);
+    return MachineCall.checked("key of an external call", key, MAX_KEY_LENGTH);
   }
 
   public static boolean isKey(String timerKey) {

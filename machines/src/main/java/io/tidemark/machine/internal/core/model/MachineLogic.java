@@ -122,7 +122,7 @@ public interface MachineLogic<S> {
 
   /** Throws if this code cannot run the call. */
   default CallClass callClassOf(Payload request) {
-    throw new UnreadablePayloadException("type '%s' makes no calls".formatted(name()));
+    throw new UnreadablePayloadException("type '%s' makes no external calls".formatted(name()));
   }
 
   /**
@@ -135,7 +135,7 @@ public interface MachineLogic<S> {
       ExternalCallAction call,
       ExternalCallProgress progress,
       BiConsumer<Payload, Throwable> outcome) {
-    throw new UnreadablePayloadException("type '%s' makes no calls".formatted(name()));
+    throw new UnreadablePayloadException("type '%s' makes no external calls".formatted(name()));
   }
 
   /** Returns whether two commands with different bytes have the same class and content. */

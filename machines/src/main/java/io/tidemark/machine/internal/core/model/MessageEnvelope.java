@@ -42,7 +42,7 @@ public record MessageEnvelope(
     FieldReader in = new FieldReader(value);
     long role = in.number();
     if (role < 0 || role >= ROLES.size()) {
-      throw NewerFormatException.ofKind("message of a machine", role);
+      throw NewerFormatException.ofKind("message of a state machine", role);
     }
     return new MessageEnvelope(
         (int) in.number(),

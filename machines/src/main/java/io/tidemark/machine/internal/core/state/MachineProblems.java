@@ -75,7 +75,7 @@ public final class MachineProblems {
     }
     if (host.now() >= warnAt) {
       warnAt = host.now() + WARN_NANOS;
-      host.warn("machine '%s': %s".formatted(id, problem));
+      host.warn("state machine '%s': %s".formatted(id, problem));
     }
   }
 
@@ -92,7 +92,7 @@ public final class MachineProblems {
         (id, fault) -> {
           if (!reported.contains(id)) {
             host.warn(
-                "machine '%s' is unavailable here until a replay succeeds, its next snapshot, or a restart with other code: %s"
+                "state machine '%s' is unavailable here until a replay succeeds, its next snapshot, or a restart with other code: %s"
                     .formatted(id, fault));
           }
         });

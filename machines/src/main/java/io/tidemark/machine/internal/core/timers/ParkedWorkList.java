@@ -74,7 +74,7 @@ public final class ParkedWorkList {
     if ((attempts == 1 || due.isEndless()) && host.now() >= warnAt) {
       warnAt = host.now() + WARN_NANOS;
       host.warn(
-          "%s of machine '%s' failed. It is parked%s; 'tidemark machine' lists all such work: %s"
+          "%s of state machine '%s' failed. It is parked%s; 'tidemark machine' lists all such work: %s"
               .formatted(
                   ParkedWorkEntry.nameOf(shown.key()),
                   shown.id(),

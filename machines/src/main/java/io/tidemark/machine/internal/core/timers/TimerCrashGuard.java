@@ -22,7 +22,7 @@ public interface TimerCrashGuard {
   default void requireAllowed(String name) {
     if (holds(name)) {
       throw new MachineFailure(
-          ErrorCode.HANDLER_FAILED, "its leader's setting " + SETTING + " holds it");
+          ErrorCode.HANDLER_FAILED, "its leader's setting " + SETTING + " pauses this timer");
     }
   }
 

@@ -129,7 +129,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
       if (isCall && (inThisStep == null ? exists(change.key()) : inThisStep)) {
         throw new MachineFailure(
             ErrorCode.HANDLER_FAILED,
-            "a call with the key '%.50s' is still pending. To make both calls, use call(request) without a key. To cancel the pending call, use replaceCall"
+            "an external call with the key '%.50s' is still pending. To make both calls, use call(request) without a key. To cancel the pending call, use replaceCall"
                 .formatted(ExternalCallRecords.keyOf(change.timer().key())));
       }
     }
@@ -377,7 +377,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
         cancel(key, ExternalCallEnding.DISCARDED.headers());
       }
       host.warn(
-          "discards the parked %s of machine '%s' on request"
+          "discards the parked %s of state machine '%s' on request"
               .formatted(ParkedWorkEntry.nameOf(call.key()), call.id()));
     } else if (isFound && !timers.isTaken(due)) {
       timers.move(key, due, due.movedTo(0, due.failures()));

@@ -488,7 +488,7 @@ class MessagesTest {
     leaders.pass(100);
 
     assertEquals(ErrorCode.MESSAGE_TOO_LARGE, reply.error());
-    assertTrue(reply.reason().contains("to machine 'y' of type 'b'"), reply.reason());
+    assertTrue(reply.reason().contains("to state machine 'y' of type 'b'"), reply.reason());
     assertFalse(a.compact().contains(PendingMessages.KIND));
   }
 

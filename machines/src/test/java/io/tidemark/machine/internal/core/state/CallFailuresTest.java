@@ -263,7 +263,7 @@ class CallFailuresTest {
   void a_step_with_too_many_calls_points_to_a_window() {
     start(TYPE, THREE_ATTEMPTS);
 
-    assertThat(send("", "ok", 10_000)).contains("10000 calls", "fan-out with a window");
+    assertThat(send("", "ok", 10_000)).contains("10000 external calls", "fan-out with a window");
   }
 
   @Test

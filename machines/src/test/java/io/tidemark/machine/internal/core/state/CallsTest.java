@@ -463,7 +463,7 @@ class CallsTest {
   void a_call_that_cannot_be_stored_or_run_fails_its_whole_command() {
     assertRefused(new Charge("x".repeat(2 << 20)), "bytes; allowed");
     assertRefused(new Charge(Thread.currentThread()), "cannot store a call");
-    assertRefused(new Unknown(), "no function for the call Unknown");
+    assertRefused(new Unknown(), "no function for the external call Unknown");
 
     assertEnds("", 0);
   }

@@ -93,7 +93,7 @@ final class MachineDiagnosis {
         .of(
             "%s cannot serve %s of type '%s'.",
             QuantityFormatter.capital(nodesOf(replicas)),
-            QuantityFormatter.count(machines, "machine"),
+            QuantityFormatter.count(machines, "state machine"),
             type)
         .withData(example(replicas.get(0).report));
   }
@@ -102,7 +102,7 @@ final class MachineDiagnosis {
     long comparisons = replicas.stream().mapToLong(it -> it.state().divergences()).sum();
     return Kind.MACHINE_DIVERGED
         .of(
-            "On %s, machines of type '%s' differed from the leader's in %s.",
+            "On %s, state machines of type '%s' differed from the leader's in %s.",
             nodesOf(replicas), type, QuantityFormatter.count(comparisons, "comparison"))
         .withData(example(replicas.get(0).report));
   }
@@ -155,7 +155,7 @@ final class MachineDiagnosis {
   private static String example(MachineReplicaReport replica) {
     return replica.state().problems().entrySet().stream()
         .findFirst()
-        .map(it -> "Machine '%s': %s".formatted(it.getKey(), it.getValue()))
+        .map(it -> "State machine '%s': %s".formatted(it.getKey(), it.getValue()))
         .orElse("");
   }
 }

@@ -53,7 +53,7 @@ final class NodeDiagnosis {
   private void checkAbsence() {
     ClusterView.State state = view.stateOf(broker);
     if (state == ClusterView.State.DOWN) {
-      String how = broker.shuttingDown() ? "it was shut down" : "its process has ended";
+      String how = broker.shuttingDown() ? "it was shut down" : "its process has exited";
       found.add(
           Kind.NODE_DOWN.of("Node %s (%s) is down: %s.%s", id, broker.address(), how, votesLeft()));
     } else if (state == ClusterView.State.FENCED) {
