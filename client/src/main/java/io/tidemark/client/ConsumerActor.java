@@ -424,7 +424,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       PartitionId id = feed.id();
       if (id != null) {
         reading.put(id, feed);
-        member.hold(id);
+        member.assignManually(id);
       }
     }
     return perform(member.leave(now()));

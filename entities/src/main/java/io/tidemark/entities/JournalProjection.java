@@ -81,7 +81,7 @@ public final class JournalProjection {
     this.name = name;
     this.runner = runner;
     this.stream =
-        ReaderRestarter.forEver("Projection " + ReaderRestarter.uniqueName(stores, name), this::run)
+        ReaderRestarter.restartWithBackoff("Projection " + ReaderRestarter.uniqueName(stores, name), this::run)
             .<Object>map(saved -> saved)
             .via(running.flow());
   }

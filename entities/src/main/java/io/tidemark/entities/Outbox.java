@@ -183,7 +183,7 @@ public final class Outbox {
     MachineOutboxLog log = new MachineOutboxLog(StartedMachineType.of(machines), name);
     // A snapshot makes earlier events removable at once, so set the compaction limits before this
     // node sends further commands. The stream sets them again, and reports any failure.
-    new CompactionLimitUpdater(log).holdAll(0);
+    new CompactionLimitUpdater(log).setForAllPartitions(0);
     BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> convert =
         (id, event) -> checked(messages.apply(id, (E) event), producer, log.system());
     return new Outbox(log, it -> log.read(it, convert), log::skip, log.invoker())
@@ -201,7 +201,7 @@ public final class Outbox {
   private Outbox keepRunning(ProducerSettings<?, ?> producer) {
     RunningOutboxes.get(log.system()).add(log.name(), running);
     ForeignStages.detach(
-            ReaderRestarter.forEver("Outbox " + log.name(), () -> run(producer.forBytes()))
+            ReaderRestarter.restartWithBackoff("Outbox " + log.name(), () -> run(producer.forBytes()))
                 .via(running.flow())
                 .run(log.system()))
         .exceptionally(
@@ -282,7 +282,7 @@ public final class Outbox {
             deleteGroup(log, REMOVE_ATTEMPTS)
                 .thenCompose(
                     deleted ->
-                        new CompactionLimitUpdater(log).holdAll(SetCompactionLimit.RELEASE)));
+                        new CompactionLimitUpdater(log).setForAllPartitions(SetCompactionLimit.RELEASE)));
   }
 
   private static CompletionStage<Done> deleteGroup(OutboxLog log, int attempts) {
@@ -322,7 +322,7 @@ public final class Outbox {
     CompactionLimitUpdater compactionLimits = new CompactionLimitUpdater(log);
     return Source.completionStage(
             compactionLimits
-                .holdAll(0)
+                .setForAllPartitions(0)
                 .thenCompose(held -> Node.of(log.system()).whenReleased())
                 .thenCompose(released -> log.client()))
         .mapError(CompletionException.class, FailureCauses::cause)

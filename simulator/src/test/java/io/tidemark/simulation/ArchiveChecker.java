@@ -161,22 +161,22 @@ public final class ArchiveChecker implements Workload {
 
   /** Checks that an object contains only committed records, and none of an open transaction. */
   void uploads(SimulatedReplica by, ArchiveTask task, List<ByteBuffer> object) {
-    PartitionChecker watch = sim.invariants.partition(by.partition);
-    if (!watch.holdsSince(task.log().lastEpoch())) {
+    PartitionChecker checker = sim.invariants.partition(by.partition);
+    if (!checker.holdsSince(task.log().lastEpoch())) {
       return;
     }
     for (RecordBatch batch : batchesOf(object)) {
       boolean hasEnded =
           !batch.isTransactional()
-              || watch.wasUnclean()
-              || watch.oracle().isAnyDeleted()
-              || watch.oracle().committed().stream()
+              || checker.wasUnclean()
+              || checker.oracle().isAnyDeleted()
+              || checker.oracle().committed().stream()
                   .anyMatch(
                       it ->
                           it.base() >= batch.baseOffset()
                               && it.producerId() == batch.producerId()
                               && it.firstSequence() < 0);
-      if (batch.nextOffset() > watch.oracle().end() || !hasEnded) {
+      if (batch.nextOffset() > checker.oracle().end() || !hasEnded) {
         throw new InvariantViolation(
             "26",
             "%s uploads offset %s, which is not stable".formatted(by.node, batch.baseOffset()));
@@ -336,10 +336,10 @@ public final class ArchiveChecker implements Workload {
   }
 
   private void readBack(PartitionId id, long from, Object response) {
-    PartitionChecker watch = sim.invariants.partition(id);
-    if (!watch.wasUnclean()) {
+    PartitionChecker checker = sim.invariants.partition(id);
+    if (!checker.wasUnclean()) {
       for (RecordBatch batch : RecordBatches.list(((FetchResponse) response).records())) {
-        CompactionChecker.hasWrittenRecords(batch, from, watch.oracle()::at, "a reader");
+        CompactionChecker.hasWrittenRecords(batch, from, checker.oracle()::at, "a reader");
       }
     }
   }

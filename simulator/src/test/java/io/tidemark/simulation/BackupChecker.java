@@ -31,7 +31,7 @@ import java.util.UUID;
  *
  * <p>A backup must show all partitions at the same instant. To achieve this, the controller briefly
  * pauses commits on all leaders. This class records what is really committed when that pause ends,
- * and compares each backup manifest (a "cut" in the code) with it (invariant 25). It also checks
+ * and compares each backup manifest with it (invariant 25). It also checks
  * that backups do not expire early when wall clocks jump, and that every retained backup still has
  * its objects (invariant 26).
  */
@@ -66,7 +66,7 @@ public final class BackupChecker implements Workload {
   private String newClusterAddress = "";
   private final Map<Long, List<Moment>> byTime = new HashMap<>();
   private final Map<Backup, Moment> written = new HashMap<>();
-  private final Map<Backup, BackupManifest> cuts = new HashMap<>();
+  private final Map<Backup, BackupManifest> manifests = new HashMap<>();
   private long lastInstant = -1;
 
   /** When all clocks that date the backups jump a week ahead, in ms. */
@@ -168,10 +168,10 @@ public final class BackupChecker implements Workload {
             new HashSet<>(),
             sim.transactions.committed());
     for (PartitionId id : now.image().partitions().keySet()) {
-      PartitionChecker watch = sim.invariants.partition(id);
-      now.logs().put(id, List.copyOf(watch.oracle().committed()));
-      now.ends().put(id, watch.oracle().end());
-      if (watch.wasUnclean()) {
+      PartitionChecker checker = sim.invariants.partition(id);
+      now.logs().put(id, List.copyOf(checker.oracle().committed()));
+      now.ends().put(id, checker.oracle().end());
+      if (checker.wasUnclean()) {
         now.unclean().add(id);
       }
     }
@@ -195,16 +195,16 @@ public final class BackupChecker implements Workload {
     List<Backup> kept = kept();
     for (Backup backup : kept) {
       if (!written.containsKey(backup)) {
-        BackupManifest cut = catalog(false).read(backup);
+        BackupManifest manifest = catalog(false).read(backup);
         // A backup without partitions pauses no leader, so no moment was recorded for it.
         List<Moment> moments =
-            cut.partitions().isEmpty()
-                ? List.of(new Moment(cut.metadata(), Map.of(), Map.of(), Set.of(), Set.of()))
+            manifest.partitions().isEmpty()
+                ? List.of(new Moment(manifest.metadata(), Map.of(), Map.of(), Set.of(), Set.of()))
                 : byTime.getOrDefault(trueTimeOf(backup), List.of());
         written.put(
             backup,
             moments.stream()
-                .filter(it -> isStateAt(it, cut))
+                .filter(it -> isStateAt(it, manifest))
                 .findAny()
                 .orElseThrow(
                     () ->
@@ -213,25 +213,25 @@ public final class BackupChecker implements Workload {
                             "%s has %s, but committed was %s"
                                 .formatted(
                                     backup,
-                                    cut.partitions(),
+                                    manifest.partitions(),
                                     moments.stream()
                                         .map(it -> it.ends() + " in " + it.image().partitions())
                                         .toList()))));
-        cut.older()
+        manifest.older()
             .forEach(
                 (id, timeMs) -> {
                   sim.coverage.count("cut-with-older-part");
-                  if (cuts.values().stream()
+                  if (manifests.values().stream()
                       .noneMatch(
                           it ->
                               it.backup().timeMs() == timeMs
-                                  && cut.partitions().get(id).equals(it.partitions().get(id)))) {
+                                  && manifest.partitions().get(id).equals(it.partitions().get(id)))) {
                     throw new InvariantViolation(
                         "25", "%s has %s as no earlier backup".formatted(backup, id));
                   }
                 });
         sim.coverage.count("cut-written");
-        cuts.put(backup, cut);
+        manifests.put(backup, manifest);
       }
     }
     // Allow 20 % for the drift of the nodes' monotonic clocks.
@@ -244,19 +244,19 @@ public final class BackupChecker implements Workload {
         .findFirst()
         .ifPresent(
             oldest ->
-                cuts.get(oldest)
+                manifests.get(oldest)
                     .partitions()
                     .forEach((id, part) -> sim.archive.mayDeleteBelow(id, part.range().start())));
   }
 
-  private static boolean isStateAt(Moment moment, BackupManifest cut) {
-    return cut.partitions().keySet().equals(moment.ends().keySet())
+  private static boolean isStateAt(Moment moment, BackupManifest manifest) {
+    return manifest.partitions().keySet().equals(moment.ends().keySet())
         && moment.ends().keySet().stream()
-            .filter(id -> !cut.older().containsKey(id))
+            .filter(id -> !manifest.older().containsKey(id))
             .allMatch(
                 id ->
-                    cut.partitions().get(id).range().end() == moment.ends().get(id)
-                        && cut.metadata().partition(id).leaderEpoch()
+                    manifest.partitions().get(id).range().end() == moment.ends().get(id)
+                        && manifest.metadata().partition(id).leaderEpoch()
                             == moment.image().partition(id).leaderEpoch());
   }
 

@@ -63,7 +63,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
     }
   }
 
-  private final MachineChecker watch;
+  private final MachineChecker checker;
   private final char name;
   private final List<Call> notRun = new ArrayList<>();
   private final Map<Integer, Long> seen = new HashMap<>();
@@ -76,7 +76,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
    */
   CheckedMachineClient(Simulation sim, char name, int localBroker) {
     super(sim, MachineChecker.TOPIC, name, localBroker);
-    this.watch = sim.machines;
+    this.checker = sim.machines;
     this.name = name;
   }
 
@@ -87,7 +87,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
     }
     timeoutNanos = random.oneOf(List.of(300L, 3_000L, 10_000L)) * MS;
     // The first caller overloads slow handlers.
-    boolean floods = name == 'A' && watch.handlerNanos == TimeSlice.NANOS;
+    boolean floods = name == 'A' && checker.handlerNanos == TimeSlice.NANOS;
     for (int i = random.below(floods ? 10 : 3); i >= 0 && open < (floods ? 80 : 12); i--) {
       String id = "m" + random.below(MachineChecker.MACHINES);
       String timer = " t" + random.below(2);
@@ -121,7 +121,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
     if (!verb.equals("once")) {
       return submit(call, "", 0);
     }
-    watch.keyAges.sent(call.text);
+    checker.keyAges.sent(call.text);
     return submit(call, arguments.split(" ")[1], 0);
   }
 
@@ -149,10 +149,10 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
   private Call submit(Call call, String key, long position) {
     call.floor =
         call.kind == Kind.READ_LOCAL
-            ? seen.getOrDefault(watch.partitionOf(call.id), 0L)
-            : watch.history(call.id).end();
+            ? seen.getOrDefault(checker.partitionOf(call.id), 0L)
+            : checker.history(call.id).end();
     call.madeAt = sim.now;
-    call.earlierRevision = watch.revisions.getOrDefault(call.id, -1L);
+    call.earlierRevision = checker.revisions.getOrDefault(call.id, -1L);
     open += call.kind == Kind.WATCH ? 0 : 1;
     SessionOperation.Callback callback =
         new SessionOperation.Callback() {
@@ -194,7 +194,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
       throw new InvariantViolation(
           "41", "%s got revision %s after %s".formatted(call, revision, call.earlierRevision));
     }
-    watch.revisions.merge(call.id, revision, Math::max);
+    checker.revisions.merge(call.id, revision, Math::max);
   }
 
   private void ended(Call call, ErrorCode error, boolean outcomeUnknown) {
@@ -211,15 +211,15 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
     boolean isRefused = error == ErrorCode.IDEMPOTENCY_KEY_REUSED;
     if (call.text.startsWith("once")
         && (isRefused || error == null)
-        && !watch.history(call.id).hasUsedKey(call.id, call.text, !isRefused)) {
+        && !checker.history(call.id).hasUsedKey(call.id, call.text, !isRefused)) {
       throw new InvariantViolation(
           "41",
           call
               + (isRefused ? " was refused, but is a retry" : " got the reply of another command"));
     }
     if (error == null) {
-      check(call, watch.history(call.id));
-      seen.merge(watch.partitionOf(call.id), call.position, Math::max);
+      check(call, checker.history(call.id));
+      seen.merge(checker.partitionOf(call.id), call.position, Math::max);
     } else if (call.kind == Kind.COMMANDS && !outcomeUnknown) {
       notRun.add(call);
     }
@@ -256,7 +256,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
 
   void checkFailedCommandsDidNotRun() {
     for (Call call : notRun) {
-      if (watch.history(call.id).stateAfter(call.text.split(" ")[1]) != null) {
+      if (checker.history(call.id).stateAfter(call.text.split(" ")[1]) != null) {
         throw new InvariantViolation("41", call + " has run, although its result says otherwise");
       }
     }
@@ -266,7 +266,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
   String missing() {
     for (Map.Entry<String, String> each : watched.entrySet()) {
       String id = each.getKey();
-      if (watch.hasLeader(id) && !each.getValue().equals(watch.history(id).stateOf(id))) {
+      if (checker.hasLeader(id) && !each.getValue().equals(checker.history(id).stateOf(id))) {
         return "the watch of %s stays at '%s'".formatted(id, each.getValue());
       }
     }

@@ -104,7 +104,7 @@ final class CheckpointChecker {
       // A leader forgets messages before its log does, so TransferChecker checks the pending ones.
       for (String path :
           List.of(
-              "marks.marks",
+              "acceptedIds.lastBySender",
               "timers.index.size",
               "timers.callsAndResults",
               "timers.calls.size",

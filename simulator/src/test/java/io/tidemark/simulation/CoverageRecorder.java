@@ -50,8 +50,8 @@ final class CoverageRecorder {
 
   void replica(SimulatedReplica replica, ReplicaInput input, ReplicaEffect effect) {
     if (effect instanceof Persist persist) {
-      if (persist.event() instanceof LogTruncated cut) {
-        coverage.count(truncation(replica, input, cut));
+      if (persist.event() instanceof LogTruncated truncation) {
+        coverage.count(truncation(replica, input, truncation));
       } else if (persist.event() instanceof LogRestarted) {
         coverage.count("truncation-restart");
       }
@@ -65,8 +65,8 @@ final class CoverageRecorder {
     }
   }
 
-  private static String truncation(SimulatedReplica replica, ReplicaInput input, LogTruncated cut) {
-    if (cut.endOffset() == replica.log.state().endOffset()) {
+  private static String truncation(SimulatedReplica replica, ReplicaInput input, LogTruncated truncation) {
+    if (truncation.endOffset() == replica.log.state().endOffset()) {
       return "truncation-of-epochs-only";
     }
     return input instanceof Answered answer

@@ -43,8 +43,8 @@ final class FaultInjector {
           }
         }
       }
-      case CUT_ONE_WAY -> sim.network.cut(any().id, any().id, duration());
-      case CUT_BOTH_WAYS -> cut(any(), any(), duration());
+      case CUT_ONE_WAY -> sim.network.disconnect(any().id, any().id, duration());
+      case CUT_BOTH_WAYS -> disconnectBothWays(any(), any(), duration());
       case STORM ->
           sim.network.storm(
               salt.below(4) * 0.1, salt.below(4) * 0.15, 1 + salt.below(150 * MS), duration());
@@ -273,9 +273,9 @@ final class FaultInjector {
     faults.restartAfter(node, downtime());
   }
 
-  private void cut(SimulatedNode one, SimulatedNode other, long nanos) {
-    sim.network.cut(one.id, other.id, nanos);
-    sim.network.cut(other.id, one.id, nanos);
+  private void disconnectBothWays(SimulatedNode one, SimulatedNode other, long nanos) {
+    sim.network.disconnect(one.id, other.id, nanos);
+    sim.network.disconnect(other.id, one.id, nanos);
   }
 
   /** Disconnects the node from all other nodes, and sometimes from the clients as well. */
@@ -283,8 +283,8 @@ final class FaultInjector {
     long nanos = duration();
     sim.network.isolate(node.id, nanos);
     if (salt.happens(0.3)) {
-      sim.network.cut(node.id, 0, nanos);
-      sim.network.cut(0, node.id, nanos);
+      sim.network.disconnect(node.id, 0, nanos);
+      sim.network.disconnect(0, node.id, nanos);
     }
   }
 }

@@ -16,8 +16,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Imitates an outbox, which publishes entities' events to a topic, by reading the first partition
- * of the simulated journal in log order. Like an outbox, it sets a compaction limit (a "hold" in
- * the code) at its position, so that unread events are kept.
+ * of the simulated journal in log order. Like an outbox, it sets a compaction limit at its position, so that unread events are kept.
  *
  * <p>It must see every write after its first limit, even if the entity has since deleted those
  * events, except for the writes of entities that were purged, that is, completely erased (invariant
@@ -45,7 +44,7 @@ public final class JournalTailReader {
     if (heldSince >= 0) {
       read();
     } else {
-      hold();
+      setCompactionLimit();
     }
     sim.clients.after(
         random.below(sim.faults.isHealed() ? 50 * MS : 1_500 * MS),
@@ -53,7 +52,7 @@ public final class JournalTailReader {
         () -> start(random));
   }
 
-  public CompletableFuture<?> hold() {
+  public CompletableFuture<?> setCompactionLimit() {
     return port.run(0, new JournalCommand.SetCompactionLimit("outbox", position.offset()))
         .thenRun(() -> heldSince = heldSince < 0 ? history().end() : heldSince)
         .toCompletableFuture();
@@ -96,7 +95,7 @@ public final class JournalTailReader {
       }
     }
     position = page.next();
-    hold();
+    setCompactionLimit();
     if (page.isCut()) {
       read();
     }

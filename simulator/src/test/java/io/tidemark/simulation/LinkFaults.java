@@ -119,9 +119,9 @@ public final class LinkFaults {
   private void breakLink() {
     List<SimulatedNode> two = some(2, sim.nodes());
     expect(1, two);
-    sim.network.cut(two.get(0).id, two.get(1).id, FOR_EVER);
+    sim.network.disconnect(two.get(0).id, two.get(1).id, FOR_EVER);
     if (random.happens(0.5)) {
-      sim.network.cut(two.get(1).id, two.get(0).id, FOR_EVER);
+      sim.network.disconnect(two.get(1).id, two.get(0).id, FOR_EVER);
     }
     awaitOneEnd();
   }
@@ -131,7 +131,7 @@ public final class LinkFaults {
     List<SimulatedNode> others = new ArrayList<>(followers());
     SimulatedNode node = others.remove(random.below(others.size()));
     expect(1, others.size() == 1 ? followers() : List.of(node));
-    others.forEach(other -> cut(node, other, FOR_EVER));
+    others.forEach(other -> disconnectBothWays(node, other, FOR_EVER));
     awaitOneEnd();
   }
 
@@ -187,7 +187,7 @@ public final class LinkFaults {
     long nanos = STABLE + random.below(5 * STABLE);
     expect(2, smaller);
     for (SimulatedNode node : smaller) {
-      sim.nodes().stream().filter(it -> !smaller.contains(it)).forEach(it -> cut(node, it, nanos));
+      sim.nodes().stream().filter(it -> !smaller.contains(it)).forEach(it -> disconnectBothWays(node, it, nanos));
       node.broker().sessions().member.disconnectedUntil = sim.now + nanos + STABLE / 3;
     }
     pass(nanos);
@@ -265,9 +265,9 @@ public final class LinkFaults {
     }
   }
 
-  private void cut(SimulatedNode one, SimulatedNode other, long nanos) {
-    sim.network.cut(one.id, other.id, nanos);
-    sim.network.cut(other.id, one.id, nanos);
+  private void disconnectBothWays(SimulatedNode one, SimulatedNode other, long nanos) {
+    sim.network.disconnect(one.id, other.id, nanos);
+    sim.network.disconnect(other.id, one.id, nanos);
   }
 
   private List<SimulatedNode> voters() {

@@ -130,9 +130,9 @@ final class QuorumChecker {
         && replicate.effect() instanceof ReplicaEffect.Persist persist) {
       if (persist.event() instanceof VotersRecorded recorded) {
         knownVoters(member, recorded.voters());
-      } else if (persist.event() instanceof LogTruncated cut
-          && cut.endOffset() < member.seenHighWatermark) {
-        throw violation(member, "truncates to " + cut.endOffset() + ", below its high watermark");
+      } else if (persist.event() instanceof LogTruncated truncation
+          && truncation.endOffset() < member.seenHighWatermark) {
+        throw violation(member, "truncates to " + truncation.endOffset() + ", below its high watermark");
       }
     }
   }

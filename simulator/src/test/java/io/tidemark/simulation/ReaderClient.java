@@ -96,15 +96,15 @@ final class ReaderClient {
                   FetchResponse response = (FetchResponse) answer;
                   clients.receipts().fetched(replica, request, response);
                   int epoch = replica.core().leaderEpoch();
-                  PartitionChecker watch = sim.invariants.partition(request.partition());
-                  boolean joined = watch.isJoined(replica);
+                  PartitionChecker checker = sim.invariants.partition(request.partition());
+                  boolean joined = checker.isJoined(replica);
                   boolean leads = replica.core().isLeader();
                   sim.network.send(
                       broker,
                       0,
                       response,
                       () -> {
-                        counts = joined && watch.holdsSince(epoch);
+                        counts = joined && checker.holdsSince(epoch);
                         compared = leads;
                         perform(requesting.answered(requestId, response, sim.now));
                       });

@@ -38,14 +38,14 @@ final class ResponseChecker {
    * acks=all}.
    */
   void produced(SimulatedReplica by, ProduceRequest request, ProduceResponse response) {
-    PartitionChecker watch = sim.invariants.partition(by.partition);
-    if (response.error() != ErrorCode.NONE || request.acks() == Acks.NONE || !watch.isJoined(by)) {
+    PartitionChecker checker = sim.invariants.partition(by.partition);
+    if (response.error() != ErrorCode.NONE || request.acks() == Acks.NONE || !checker.isJoined(by)) {
       return;
     }
     RecordBatch batch = RecordBatch.at(request.batches(), request.batches().position());
     boolean all = request.acks() == Acks.ALL;
     SimulatedBatch found =
-        all ? watch.oracle().at(response.baseOffset()) : by.log.at(response.baseOffset());
+        all ? checker.oracle().at(response.baseOffset()) : by.log.at(response.baseOffset());
     boolean holds =
         found != null && found.base() == response.baseOffset() && found.crc() == batch.crc();
     if (!holds) {
@@ -67,9 +67,9 @@ final class ResponseChecker {
   record Latest(SimulatedReplica asked, int leaderEpoch, boolean joined, long committed) {}
 
   Latest asksLatest(SimulatedReplica asked) {
-    PartitionChecker watch = sim.invariants.partition(asked.partition);
+    PartitionChecker checker = sim.invariants.partition(asked.partition);
     return new Latest(
-        asked, asked.core().leaderEpoch(), watch.isJoined(asked), watch.oracle().end());
+        asked, asked.core().leaderEpoch(), checker.isJoined(asked), checker.oracle().end());
   }
 
   /**
@@ -77,11 +77,11 @@ final class ResponseChecker {
    * arrived.
    */
   void listed(Latest before, ListOffsetsRequest request, ListOffsetsResponse response) {
-    PartitionChecker watch = sim.invariants.partition(before.asked().partition);
+    PartitionChecker checker = sim.invariants.partition(before.asked().partition);
     if (response.error() == ErrorCode.NONE
         && request.position() == ListOffsetsRequest.Position.LATEST
         && before.joined()
-        && watch.holdsSince(before.leaderEpoch())
+        && checker.holdsSince(before.leaderEpoch())
         && response.offset() < before.committed()) {
       throw new InvariantViolation(
           "8",
@@ -91,7 +91,7 @@ final class ResponseChecker {
   }
 
   void fetched(SimulatedReplica by, FetchRequest request, FetchResponse response) {
-    PartitionChecker watch = sim.invariants.partition(by.partition);
+    PartitionChecker checker = sim.invariants.partition(by.partition);
     if (response.error() == ErrorCode.NONE) {
       if (response.lastStableOffset() > response.highWatermark()) {
         throw new InvariantViolation(
@@ -99,7 +99,7 @@ final class ResponseChecker {
       }
       return;
     }
-    PartitionState state = watch.state();
+    PartitionState state = checker.state();
     boolean current =
         state != null
             && by.core().isLeader()
@@ -107,9 +107,9 @@ final class ResponseChecker {
             && state.leaderEpoch() == by.core().leaderEpoch();
     if (response.error() == ErrorCode.OFFSET_OUT_OF_RANGE
         && current
-        && watch.isJoined(by)
+        && checker.isJoined(by)
         && request.fetchOffset() >= by.log.state().startOffset()
-        && request.fetchOffset() <= watch.oracle().end()) {
+        && request.fetchOffset() <= checker.oracle().end()) {
       throw new InvariantViolation(
           "8",
           "%s leads and does not know offset %s, which is committed"
@@ -125,8 +125,8 @@ final class ResponseChecker {
    *     the replica that answered cannot compare it
    */
   void consumed(PartitionId id, RecordBatch batch, long expected, int lastEpoch) {
-    PartitionChecker watch = sim.invariants.partition(id);
-    SimulatedBatch before = lastEpoch < 0 ? null : watch.oracle().at(expected - 1);
+    PartitionChecker checker = sim.invariants.partition(id);
+    SimulatedBatch before = lastEpoch < 0 ? null : checker.oracle().at(expected - 1);
     // The reader's epoch may be newer: it has learned of one that wrote nothing.
     if (before != null && before.epoch() > lastEpoch) {
       throw new InvariantViolation(
@@ -134,11 +134,11 @@ final class ResponseChecker {
           "a reader goes on at offset %s behind a record of epoch %s, where %s is committed"
               .formatted(expected, lastEpoch, before));
     }
-    SimulatedBatch known = watch.oracle().at(batch.baseOffset());
+    SimulatedBatch known = checker.oracle().at(batch.baseOffset());
     boolean same =
         known != null && known.crc() == batch.crc() && known.epoch() == batch.leaderEpoch();
     if (!same && sim.mix.rewritesLogs()) {
-      CompactionChecker.hasWrittenRecords(batch, expected, watch.oracle()::at, "a reader");
+      CompactionChecker.hasWrittenRecords(batch, expected, checker.oracle()::at, "a reader");
       same = true;
     }
     if (!same || batch.baseOffset() > expected) {
@@ -154,8 +154,8 @@ final class ResponseChecker {
   }
 
   void outOfOrder(PartitionId id, int producer, long before, long offset) {
-    PartitionChecker watch = sim.invariants.partition(id);
-    if (!watch.wasUnclean() && !watch.oracle().isAnyDeleted()) {
+    PartitionChecker checker = sim.invariants.partition(id);
+    if (!checker.wasUnclean() && !checker.oracle().isAnyDeleted()) {
       throw new InvariantViolation(
           "14", "producer %s received offset %s after %s".formatted(producer, offset, before));
     }
@@ -163,13 +163,13 @@ final class ResponseChecker {
 
   /** Each record that was acknowledged is at the offset that its producer received. */
   void check(ProducerClient.Receipt receipt) {
-    PartitionChecker watch = sim.invariants.partition(receipt.partition());
-    if (!watch.holdsSince(receipt.leaderEpoch())) {
+    PartitionChecker checker = sim.invariants.partition(receipt.partition());
+    if (!checker.holdsSince(receipt.leaderEpoch())) {
       return;
     }
     Long value =
         values
-            .computeIfAbsent(receipt.partition(), id -> valuesOf(watch.oracle()))
+            .computeIfAbsent(receipt.partition(), id -> valuesOf(checker.oracle()))
             .get(receipt.offset());
     if (value == null || value != receipt.value()) {
       throw new InvariantViolation(

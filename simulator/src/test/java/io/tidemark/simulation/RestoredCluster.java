@@ -35,10 +35,10 @@ import java.util.TreeMap;
  * restore must be unable to commit (invariant 27).
  *
  * @param source the simulation that took the backup
- * @param cut the backup's manifest
+ * @param manifest the backup's manifest
  * @param moment what was committed when the backup was taken
  */
-public record RestoredCluster(Simulation source, BackupManifest cut, BackupChecker.Moment moment) {
+public record RestoredCluster(Simulation source, BackupManifest manifest, BackupChecker.Moment moment) {
 
   /** Any kept backup that has the clients' topics; null for none. */
   static RestoredCluster of(Simulation source) {
@@ -51,13 +51,13 @@ public record RestoredCluster(Simulation source, BackupManifest cut, BackupCheck
   }
 
   public static RestoredCluster of(Simulation source, Backup backup) {
-    BackupManifest cut = source.backups.catalog(false).read(backup);
+    BackupManifest manifest = source.backups.catalog(false).read(backup);
     // A backup that reuses partitions of an older one shows no single instant, so it cannot be
     // checked.
-    return cut.older().isEmpty()
+    return manifest.older().isEmpty()
             && source.shape.topics().stream()
-                .allMatch(it -> cut.metadata().topicsByName().containsKey(it.name()))
-        ? new RestoredCluster(source, cut, source.backups.momentOf(backup))
+                .allMatch(it -> manifest.metadata().topicsByName().containsKey(it.name()))
+        ? new RestoredCluster(source, manifest, source.backups.momentOf(backup))
         : null;
   }
 
@@ -66,7 +66,7 @@ public record RestoredCluster(Simulation source, BackupManifest cut, BackupCheck
    * a request works only for a backup with the new cluster's feature level.
    */
   RestoreOrder order() {
-    Backup backup = cut.backup();
+    Backup backup = manifest.backup();
     return source.mix.has(SimulationFeature.UPGRADES) || backup.id() % 2 == 0
         ? new RestoreOrder("", backup.clusterId(), backup.timeMs(), false)
         : RestoreOrder.NONE;
@@ -75,11 +75,11 @@ public record RestoredCluster(Simulation source, BackupManifest cut, BackupCheck
   /** Returns when all topics have leaders. */
   void restoreInto(Simulation sim) {
     sim.archive.store = source.archive.store;
-    cut.partitions()
+    manifest.partitions()
         .forEach(
             (id, part) -> {
               PartitionFolder folder =
-                  sim.backups.catalog(false).folder(cut.backup().clusterId(), id);
+                  sim.backups.catalog(false).folder(manifest.backup().clusterId(), id);
               CoveringObjects cover = ArchiveListing.list(folder).cover(part.range());
               long start = cover.start();
               sim.archive.mayDeleteBelow(id, start);
@@ -91,7 +91,7 @@ public record RestoredCluster(Simulation source, BackupManifest cut, BackupCheck
                       part.range().end(),
                       moment.unclean().contains(id));
             });
-    cut.topics().forEach(it -> sim.clients.restored(it.name(), it.id()));
+    manifest.topics().forEach(it -> sim.clients.restored(it.name(), it.id()));
     sim.faults.created = source.faults.created;
     sim.machines.keyAges.areShort |= source.machines.keyAges.areShort;
     sim.machines.nextName = source.machines.nextName;
@@ -103,10 +103,10 @@ public record RestoredCluster(Simulation source, BackupManifest cut, BackupCheck
     sim.compaction.inherit(source.compaction);
     sim.transactions.inherit(source.transactions, moment.committed());
     // No transaction has timed out by this clock.
-    sim.wallClockJumpMs = BackupChecker.trueTimeOf(cut.backup()) - sim.now / MS - 5_000;
+    sim.wallClockJumpMs = BackupChecker.trueTimeOf(manifest.backup()) - sim.now / MS - 5_000;
     sim.backups.await(
         new BackupTask(
-            BackupTask.Kind.RESTORE, "", cut.backup().clusterId(), cut.backup().timeMs(), "", ""));
+            BackupTask.Kind.RESTORE, "", manifest.backup().clusterId(), manifest.backup().timeMs(), "", ""));
     if (!sim.invariants.image().backups().pausesSideEffects()) {
       throw new InvariantViolation(
           "27", "side effects run before the operator has finished the restore");
@@ -130,7 +130,7 @@ public record RestoredCluster(Simulation source, BackupManifest cut, BackupCheck
     } else {
       finish(sim);
     }
-    for (PartitionId id : cut.metadata().partitionsOf(TopicName.TRANSACTIONS)) {
+    for (PartitionId id : manifest.metadata().partitionsOf(TopicName.TRANSACTIONS)) {
       lastStates(id).forEach(it -> commitAsOldProducer(sim, id, it, 5));
     }
   }

@@ -132,8 +132,8 @@ final class SimulatedAkkaMember {
 
   private boolean reaches(SimulatedAkkaMember peer) {
     Simulation sim = node.sim;
-    return !sim.network.isCut(node.id, peer.node.id)
-        && !sim.network.isCut(peer.node.id, node.id)
+    return !sim.network.isDisconnected(node.id, peer.node.id)
+        && !sim.network.isDisconnected(peer.node.id, node.id)
         && Math.max(peer.node.pausedUntil, Math.max(disconnectedUntil, peer.disconnectedUntil))
             <= sim.now;
   }

@@ -47,7 +47,7 @@ import java.util.function.Function;
  */
 public final class SimulatedEntities {
   private final Simulation sim;
-  private final JournalChecker watch;
+  private final JournalChecker checker;
   private final char name;
   private final EventStore events;
   private final SnapshotStore snapshots;
@@ -72,7 +72,7 @@ public final class SimulatedEntities {
 
   SimulatedEntities(Simulation sim, char name, int localBroker) {
     this.sim = sim;
-    this.watch = sim.journal;
+    this.checker = sim.journal;
     this.name = name;
     this.port = new SimulatedJournalClient(sim, name, localBroker);
     JournalPartitions streams = sim.rules.streams(sim, port);
@@ -178,7 +178,7 @@ public final class SimulatedEntities {
   }
 
   private void requireSeen(StreamId id, String text, StreamHead seen) {
-    JournalHistory history = watch.history(id);
+    JournalHistory history = checker.history(id);
     Long offset = history.offsetOf(text);
     if (offset != null
         && history.since(id, offset + 1).stream().noneMatch(it -> it.head().equals(seen))) {
@@ -208,12 +208,12 @@ public final class SimulatedEntities {
 
   public CompletableFuture<Void> delete(String id, long to) {
     StreamId stream = Kind.EVENTS.of(id);
-    Version before = watch.history(stream).last(stream);
+    Version before = checker.history(stream).last(stream);
     return ended(
         "delete",
         events.delete(id, to, actor(id).since()),
         done -> {
-          Set<String> left = new HashSet<>(watch.history(stream).last(stream).items().values());
+          Set<String> left = new HashSet<>(checker.history(stream).last(stream).items().values());
           if (before.items().headMap(to + 1).values().stream().anyMatch(left::contains)) {
             throw new InvariantViolation(
                 "61", "%s still has %s after a deletion to %s".formatted(id, left, to));
@@ -242,7 +242,7 @@ public final class SimulatedEntities {
     List<String> failed =
         inDoubt.keySet().stream().filter(it -> inDoubt.get(it).persistenceId().equals(id)).toList();
     StreamId stream = Kind.EVENTS.of(id);
-    long floor = watch.history(stream).end();
+    long floor = checker.history(stream).end();
     SortedMap<Long, String> found = new TreeMap<>();
     return ended(
             "recover",
@@ -256,8 +256,8 @@ public final class SimulatedEntities {
               require(stream, floor, highest, it -> it.head().number());
               require(stream, floor, found, it -> it.items().headMap(highest + 1));
               failed.stream()
-                  .filter(it -> watch.history(stream).offsetOf(it) == null)
-                  .forEach(it -> watch.refused.put(it, stream));
+                  .filter(it -> checker.history(stream).offsetOf(it) == null)
+                  .forEach(it -> checker.refused.put(it, stream));
               failed.forEach(inDoubt::remove);
               gaps.put(id, Math.max(0, snapshot - highest));
             })
@@ -287,7 +287,7 @@ public final class SimulatedEntities {
   /** The text of the latest snapshot; empty for none. */
   public CompletableFuture<String> snapshot(String id) {
     StreamId stream = Kind.SNAPSHOTS.of(id);
-    long floor = watch.history(stream).end();
+    long floor = checker.history(stream).end();
     return ended(
         "load",
         snapshots
@@ -299,7 +299,7 @@ public final class SimulatedEntities {
   /** Returns the revision. */
   CompletableFuture<Long> state(String id) {
     StreamId stream = Kind.STATE.of(id);
-    long floor = watch.history(stream).end();
+    long floor = checker.history(stream).end();
     return ended(
             "state-get",
             states.recover(id),
@@ -324,7 +324,7 @@ public final class SimulatedEntities {
   }
 
   private void require(StreamId id, long floor, Object found, Function<Version, Object> view) {
-    List<Object> possible = watch.history(id).since(id, floor).stream().map(view).toList();
+    List<Object> possible = checker.history(id).since(id, floor).stream().map(view).toList();
     if (!possible.contains(found)) {
       throw new InvariantViolation(
           "62", "%s read %s of %s, but the log has %s".formatted(name, found, id.key(), possible));
@@ -337,7 +337,7 @@ public final class SimulatedEntities {
     call.whenComplete(
         (done, failure) -> {
           if (!port.stopped && errorOf(failure) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
-            watch.refused.put(text, stream);
+            checker.refused.put(text, stream);
           } else if (failure != null) {
             inDoubt.put(text, stream);
           }
@@ -346,7 +346,7 @@ public final class SimulatedEntities {
         kind,
         call,
         done -> {
-          if (watch.history(stream).offsetOf(text) == null) {
+          if (checker.history(stream).offsetOf(text) == null) {
             throw new InvariantViolation(
                 "61", "%s of %s is acknowledged, but not committed".formatted(text, id));
           }
@@ -379,7 +379,7 @@ public final class SimulatedEntities {
 
   private void whileRunning(Runnable check) {
     if (!port.stopped) {
-      watch.check(check);
+      checker.check(check);
     }
   }
 }

@@ -174,7 +174,7 @@ public final class SimulatedLog {
     if (isWriting() && keepInFlight) {
       complete();
     }
-    cut(written);
+    truncateTo(written);
   }
 
   /**
@@ -188,14 +188,14 @@ public final class SimulatedLog {
     if (keep > written) {
       complete();
     } else {
-      cut(keep);
+      truncateTo(keep);
     }
-    cut(written);
+    truncateTo(written);
     flushed = written;
     return lost;
   }
 
-  private void cut(int keep) {
+  private void truncateTo(int keep) {
     if (keep == events.size()) {
       return;
     }

@@ -22,7 +22,7 @@ public final class SimulatedNetwork {
 
   private final Simulation sim;
   private final SeededRandom random;
-  private final long[][] cutUntil;
+  private final long[][] disconnectedUntil;
   private final long[][] lastArrival;
   private final long[][] latency;
   public long jitter = 1_500 * US;
@@ -43,7 +43,7 @@ public final class SimulatedNetwork {
   SimulatedNetwork(Simulation sim, SeededRandom random, int ends) {
     this.sim = sim;
     this.random = random;
-    this.cutUntil = new long[ends][ends];
+    this.disconnectedUntil = new long[ends][ends];
     this.latency = new long[ends][ends];
     this.lastArrival = new long[ends][ends];
     this.drop = sim.mix.rates().drop();
@@ -51,16 +51,16 @@ public final class SimulatedNetwork {
     this.late = sim.mix.rates().late();
   }
 
-  void cut(int from, int to, long nanos) {
-    cutUntil[from][to] = sim.now + nanos;
+  void disconnect(int from, int to, long nanos) {
+    disconnectedUntil[from][to] = sim.now + nanos;
   }
 
   /** Disconnects the node from all other nodes in both directions. Clients still reach it. */
   public void isolate(int node, long nanos) {
-    for (int other = 1; other < cutUntil.length; other++) {
+    for (int other = 1; other < disconnectedUntil.length; other++) {
       if (other != node) {
-        cut(node, other, nanos);
-        cut(other, node, nanos);
+        disconnect(node, other, nanos);
+        disconnect(other, node, nanos);
       }
     }
   }
@@ -101,7 +101,7 @@ public final class SimulatedNetwork {
   }
 
   void heal() {
-    for (long[] row : cutUntil) {
+    for (long[] row : disconnectedUntil) {
       java.util.Arrays.fill(row, 0);
     }
     drop = 0;
@@ -110,8 +110,8 @@ public final class SimulatedNetwork {
     stormUntil = 0;
   }
 
-  boolean isCut(int from, int to) {
-    return cutUntil[from][to] > sim.now;
+  boolean isDisconnected(int from, int to) {
+    return disconnectedUntil[from][to] > sim.now;
   }
 
   /**
@@ -123,7 +123,7 @@ public final class SimulatedNetwork {
       return;
     }
     boolean storm = stormUntil > sim.now;
-    if (isCut(from, to)) {
+    if (isDisconnected(from, to)) {
       sim.coverage.count("message-cut");
       return;
     }
@@ -140,7 +140,7 @@ public final class SimulatedNetwork {
 
   /** May deliver a late duplicate of an earlier message, as can happen after a reconnect. */
   void echo(int from, int to, Object what, Runnable delivery) {
-    if (random.happens(drop > 0 ? ECHO : 0) && !isCut(from, to)) {
+    if (random.happens(drop > 0 ? ECHO : 0) && !isDisconnected(from, to)) {
       sim.coverage.count("message-echoed");
       arrive(sim.now + 5 * MS + random.below(500 * MS), from, to, what, delivery);
     }
@@ -170,7 +170,7 @@ public final class SimulatedNetwork {
         what,
         () -> {
           long resumes = sim.pausedUntil(to);
-          if (isCut(from, to)) {
+          if (isDisconnected(from, to)) {
             sim.coverage.count("message-cut");
           } else if (resumes > sim.now) {
             arrive(resumes, from, to, what, delivery);

@@ -319,7 +319,7 @@ public final class Simulation {
   /** Another cluster, which restores the backup when it begins. */
   public Simulation restoring(RestoredCluster backup) {
     Simulation other = new Simulation(setup, coverage, backup);
-    other.upgrades.prepareFor(backup.cut().metadata());
+    other.upgrades.prepareFor(backup.manifest().metadata());
     return other;
   }
 
@@ -333,7 +333,7 @@ public final class Simulation {
         throw new InvariantViolation(
             "27",
             "after a restore of %s, invariant %s: %s"
-                .formatted(backup.cut().partitions(), broken.invariant(), broken.getMessage()),
+                .formatted(backup.manifest().partitions(), broken.invariant(), broken.getMessage()),
             broken);
       }
       trace.mix(other.trace.hash());

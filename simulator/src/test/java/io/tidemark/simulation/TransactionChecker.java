@@ -361,8 +361,8 @@ public final class TransactionChecker implements Workload {
   }
 
   private boolean wasUnclean(PartitionId id) {
-    PartitionChecker watch = sim.invariants.partitions().get(id);
-    return watch != null && watch.wasUnclean();
+    PartitionChecker checker = sim.invariants.partitions().get(id);
+    return checker != null && checker.wasUnclean();
   }
 
   private static void check(boolean holds, String invariant, String format, Object... values) {

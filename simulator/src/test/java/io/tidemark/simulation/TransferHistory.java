@@ -37,7 +37,7 @@ public final class TransferHistory {
   final Map<Work, AccountPosting> parked = new LinkedHashMap<>();
   long discardedMoney;
 
-  private final TransferChecker watch;
+  private final TransferChecker checker;
   private final CoverageCounters coverage;
   private final Set<AccountPosting> events = new HashSet<>();
   private final Set<AccountPosting> everParked = new HashSet<>();
@@ -54,10 +54,10 @@ public final class TransferHistory {
   private final List<Runnable> atCut = new ArrayList<>();
 
   TransferHistory(Simulation sim, List<AccountLogChecker> logs) {
-    this.watch = sim.transfers;
+    this.checker = sim.transfers;
     this.coverage = sim.coverage;
     this.logs = logs;
-    this.calls = new ExternalCallHistory(watch.answered, coverage);
+    this.calls = new ExternalCallHistory(checker.answered, coverage);
   }
 
   TransferHistory update() {
@@ -77,7 +77,7 @@ public final class TransferHistory {
       ran(event);
     } else if (SimMachines.isMessage(record)) {
       AccountPosting sent = AccountPosting.of(MessageEnvelope.read(record.value()).payload());
-      if (watch.isJudged(sent)) {
+      if (checker.isJudged(sent)) {
         queueOf(sent).add(sent);
       }
       if (sent.verb() == Verb.BOUNCED) {
@@ -111,7 +111,7 @@ public final class TransferHistory {
   }
 
   private void failed(AccountPosting failure) {
-    if (!owedFailures.remove(failure) && watch.isJudged(failure)) {
+    if (!owedFailures.remove(failure) && checker.isJudged(failure)) {
       throw new InvariantViolation("46", "'%s' does not follow from a discard".formatted(failure));
     }
   }
@@ -138,7 +138,7 @@ public final class TransferHistory {
     }
     AccountPosting message = parked.remove(work);
     if (!events.contains(message)) {
-      if (!watch.discards.contains(work)) {
+      if (!checker.discards.contains(work)) {
         throw new InvariantViolation(
             "46", "'%s' is gone, but nobody has discarded it".formatted(message));
       }
@@ -173,7 +173,7 @@ public final class TransferHistory {
   }
 
   private void checkAtCut(AccountPosting message, Runnable check) {
-    if (watch.isJudged(message)) {
+    if (checker.isJudged(message)) {
       atCut.add(check);
     }
   }

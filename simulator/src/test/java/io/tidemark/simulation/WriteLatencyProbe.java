@@ -62,7 +62,7 @@ final class WriteLatencyProbe {
           if (!sim.faults.isHealed()) {
             since = sim.now;
             send(record);
-            watch(record);
+            resendUntilAcknowledged(record);
           }
         });
   }
@@ -71,7 +71,7 @@ final class WriteLatencyProbe {
     return home.quorum().image().partition(partition);
   }
 
-  private void watch(long mine) {
+  private void resendUntilAcknowledged(long mine) {
     sim.clients.after(
         LOOK_UP,
         "a look-up",
@@ -80,7 +80,7 @@ final class WriteLatencyProbe {
             if (known().leaderEpoch() > sentInEpoch || sim.now - sentAt > REQUEST_TIMEOUT) {
               send(mine);
             }
-            watch(mine);
+            resendUntilAcknowledged(mine);
           }
         });
   }

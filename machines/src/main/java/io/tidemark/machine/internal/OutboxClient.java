@@ -16,7 +16,7 @@ import java.util.function.IntUnaryOperator;
  */
 public record OutboxClient(RuntimeRequestSender calls, String name) {
   /** See {@link OutboxRequest.Action#HOLD}. */
-  public CompletionStage<Long> hold(int partition, long offset) {
+  public CompletionStage<Long> setCompactionLimit(int partition, long offset) {
     return run(
         new OutboxRequest(OutboxRequest.Action.HOLD, name, offset, -1, ""), count -> partition);
   }

@@ -90,7 +90,7 @@ public final class RunningTimersFile implements TimerCrashGuard {
   }
 
   @Override
-  public boolean holds(String name) {
+  public boolean isPaused(String name) {
     for (String pattern : pausedPatterns) {
       if (pattern.endsWith("*")
           ? name.regionMatches(0, pattern, 0, pattern.length() - 1)

@@ -28,12 +28,12 @@ class RunningTimersFileTest {
     first.run("show/1/done", () -> {});
     assertThrows(RuntimeException.class, () -> first.run("show/2/bug", () -> warnings.remove(0)));
 
-    first.run(name, () -> assertFalse(start("[]").holds(name)));
+    first.run(name, () -> assertFalse(start("[]").isPaused(name)));
 
     RunningTimersFile held = start(warnings.get(0).replaceAll(".* = (\\[.*]).*", "$1"));
     assertEquals(1, warnings.size());
-    assertTrue(held.holds(name));
-    assertFalse(held.holds("show/1/done"));
+    assertTrue(held.isPaused(name));
+    assertFalse(held.isPaused("show/1/done"));
   }
 
   @Test

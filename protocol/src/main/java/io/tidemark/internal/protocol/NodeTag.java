@@ -33,7 +33,7 @@ public record NodeTag(long bits) {
   }
 
   /** Whether the ID is the text of a result of {@link #mark}. */
-  public boolean marks(String memberId) {
+  public boolean isTagOf(String memberId) {
     return memberId.regionMatches(0, new UUID(bits, 0).toString(), 0, TEXT_LENGTH);
   }
 }

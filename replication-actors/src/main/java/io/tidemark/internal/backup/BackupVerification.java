@@ -79,7 +79,7 @@ final class BackupVerification {
                     .objects()
                     .forEach(
                         name ->
-                            need(
+                            requireObject(
                                 folder,
                                 name.whole(),
                                 Math.max(
@@ -92,7 +92,7 @@ final class BackupVerification {
             });
   }
 
-  private void need(PartitionFolder folder, ObjectName name, long from) {
+  private void requireObject(PartitionFolder folder, ObjectName name, long from) {
     RequiredObject object = new RequiredObject(folder.path(), name);
     if (!needed.containsKey(object)) {
       unread.computeIfAbsent(folder.path(), it -> new ArrayDeque<>()).add(name);
@@ -129,7 +129,7 @@ final class BackupVerification {
       if (replacement == null) {
         throw e;
       }
-      need(folder, replacement, from);
+      requireObject(folder, replacement, from);
     }
   }
 

@@ -32,13 +32,13 @@ public record FencingTokenFolder(ObjectStore store, UUID cluster) {
   private static final int KEPT_TOKENS = 3;
 
   /**
-   * @param marks the fencing tokens in ascending order
+   * @param tokens the fencing tokens in ascending order
    * @param notes the names of the claims and rival notes
    */
-  public record Listing(List<FencingToken> marks, List<String> notes) {
+  public record Listing(List<FencingToken> tokens, List<String> notes) {
     /** Null in a folder without an owner. */
     public FencingToken top() {
-      return marks.isEmpty() ? null : marks.get(marks.size() - 1);
+      return tokens.isEmpty() ? null : tokens.get(tokens.size() - 1);
     }
 
     public boolean isClaimed() {
@@ -58,19 +58,19 @@ public record FencingTokenFolder(ObjectStore store, UUID cluster) {
   }
 
   public Listing list() {
-    List<FencingToken> marks = new ArrayList<>();
+    List<FencingToken> tokens = new ArrayList<>();
     List<String> notes = new ArrayList<>();
     for (String name : store.list(path(), "", Integer.MAX_VALUE)) {
       Matcher token = TOKEN_NAME.matcher(name);
       if (token.matches()) {
-        marks.add(
+        tokens.add(
             new FencingToken(
                 Long.parseLong(token.group(1)), Long.parseUnsignedLong(token.group(2), 16)));
       } else {
         notes.add(name.substring(path().length()));
       }
     }
-    return new Listing(marks, notes);
+    return new Listing(tokens, notes);
   }
 
   /** Writes the owner's fencing token, and deletes the notes that it has read. */
@@ -78,8 +78,8 @@ public record FencingTokenFolder(ObjectStore store, UUID cluster) {
     if (!mark.equals(read.top())) {
       store.put(nameOf(mark), List.of());
     }
-    read.marks().stream()
-        .limit(Math.max(0, read.marks().size() - KEPT_TOKENS))
+    read.tokens().stream()
+        .limit(Math.max(0, read.tokens().size() - KEPT_TOKENS))
         .forEach(it -> store.delete(nameOf(it)));
     read.notes().forEach(it -> store.delete(path() + it));
   }

@@ -469,7 +469,7 @@ class JournalScenariosTest {
         Mutant.CLEANER_PASSES_OUTBOX,
         () -> {
           JournalTailReader outbox = new JournalTailReader(sim);
-          await(outbox.hold());
+          await(outbox.setCompactionLimit());
           writeUpTo(6);
           await(user.delete(ID, 6));
           sim.nodes().forEach(this::clean);

@@ -139,7 +139,7 @@ class MachineTopicsTest {
     var outbox =
         new OutboxClient(
             StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).calls(), "o");
-    join(outbox.hold(0, 0));
+    join(outbox.setCompactionLimit(0, 0));
     assertFalse(join(outbox.noteFailure("a & b", 2, 1)));
 
     assertEquals(1, run("skip-event", "--topic", type.topic(), "outbox/o", "a & b", "3"));

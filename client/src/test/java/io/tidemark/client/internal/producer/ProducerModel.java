@@ -175,8 +175,8 @@ public final class ProducerModel {
       return;
     }
     if (mayFail && happens(0.05)) {
-      boolean forEver = !neverTimesOut && happens(0.3);
-      refuse(request, forEver ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.NOT_ENOUGH_REPLICAS);
+      boolean isPermanent = !neverTimesOut && happens(0.3);
+      refuse(request, isPermanent ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.NOT_ENOUGH_REPLICAS);
       return;
     }
     RecordBatch batch = RecordBatch.at(request.request().batches(), 0);

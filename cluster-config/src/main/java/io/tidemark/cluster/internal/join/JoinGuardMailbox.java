@@ -67,7 +67,7 @@ public final class JoinGuardMailbox
           guard.answer(member, envelope.sender());
         } else if (JOINS.contains(message.getClass().getName())
             && envelope.sender().path().address().hasGlobalScope()) {
-          guard.hold(daemon, envelope);
+          guard.deliverAfterIdentityCheck(daemon, envelope);
         } else {
           super.enqueue(daemon, message instanceof Admitted it ? it.join() : envelope);
         }
@@ -90,7 +90,7 @@ public final class JoinGuardMailbox
      * Delivers the join request after the identity check. Dropping it is safe, because Akka
      * retries.
      */
-    void hold(ActorRef daemon, Envelope join) {
+    void deliverAfterIdentityCheck(ActorRef daemon, Envelope join) {
       String joiner = daemon.path().toStringWithAddress(join.sender().path().address());
       withOwnCheck(
           own -> {

@@ -101,7 +101,7 @@ public final class EventHandlerRunner<E, R> {
     EventRetrier retrier =
         new EventRetrier(stores.system(), invoker, name, stores.journal().topic(), partition);
     AtomicReference<LogPosition> position = new AtomicReference<>(from);
-    return ReaderRestarter.<Handled<R>>forEver(
+    return ReaderRestarter.<Handled<R>>restartWithBackoff(
             retrier.name,
             () ->
                 Source.completionStage(

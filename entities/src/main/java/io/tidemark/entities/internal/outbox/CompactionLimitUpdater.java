@@ -27,10 +27,10 @@ public record CompactionLimitUpdater(OutboxLog log) {
    * Sets the limit in all partitions. All commands are sent before this method returns, so later
    * commands from this node cannot overtake them.
    */
-  public CompletionStage<Done> holdAll(long offset) {
+  public CompletionStage<Done> setForAllPartitions(long offset) {
     return CompletableFuture.allOf(
             IntStream.range(0, log.partitions())
-                .mapToObj(it -> log.hold(it, offset).toCompletableFuture())
+                .mapToObj(it -> log.setCompactionLimit(it, offset).toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(held -> Done.getInstance());
   }
@@ -63,7 +63,7 @@ public record CompactionLimitUpdater(OutboxLog log) {
         .thenCompose(
             last ->
                 last >= held || committed - held > MAX_HELD_OTHER_RECORDS
-                    ? log.hold(partition, committed)
+                    ? log.setCompactionLimit(partition, committed)
                     : CompletableFuture.completedFuture(held));
   }
 }

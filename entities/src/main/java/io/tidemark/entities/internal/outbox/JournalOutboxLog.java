@@ -48,7 +48,7 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
   }
 
   @Override
-  public CompletionStage<Long> hold(int partition, long offset) {
+  public CompletionStage<Long> setCompactionLimit(int partition, long offset) {
     return stores
         .call(
             started ->
@@ -103,7 +103,7 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
             partition,
             ScanRequest.check(new LogPosition(0, owned.startOffset(), owned.startEpoch())))
         .thenCombine(
-            hold(partition, 0),
+            setCompactionLimit(partition, 0),
             (page, held) ->
                 held > page.next().offset() ? new LogPosition(0, held, -1) : page.next());
   }

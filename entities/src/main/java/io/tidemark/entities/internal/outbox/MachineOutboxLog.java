@@ -94,8 +94,8 @@ public final class MachineOutboxLog implements OutboxLog {
   }
 
   @Override
-  public CompletionStage<Long> hold(int partition, long offset) {
-    return outbox.hold(partition, offset);
+  public CompletionStage<Long> setCompactionLimit(int partition, long offset) {
+    return outbox.setCompactionLimit(partition, offset);
   }
 
   @Override

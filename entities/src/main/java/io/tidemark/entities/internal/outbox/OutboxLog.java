@@ -38,7 +38,7 @@ public interface OutboxLog {
    * Sets the offset that compaction must not pass, and returns the resulting limit, which never
    * decreases. A negative offset removes the limit.
    */
-  CompletionStage<Long> hold(int partition, long offset);
+  CompletionStage<Long> setCompactionLimit(int partition, long offset);
 
   /** The offset of the last record that the application has caused. */
   CompletionStage<Long> lastEntry(int partition);

@@ -23,7 +23,7 @@ class ReaderRestarterTest {
 
   private void failTwice(String what) throws InterruptedException {
     Semaphore attempts = new Semaphore(0);
-    ReaderRestarter.forEver(
+    ReaderRestarter.restartWithBackoff(
             what,
             () -> {
               attempts.release();

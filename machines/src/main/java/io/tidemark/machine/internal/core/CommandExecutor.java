@@ -80,7 +80,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     PendingWorkSearch search =
         new PendingWorkSearch(parts.timers, scheduler, parts.outgoing, sender, log);
     this.inspections = new MachineInspector<>(host, logic, store, search);
-    this.receiver = new MessageReceiver(host, log, parts.marks, sender, runner);
+    this.receiver = new MessageReceiver(host, log, parts.acceptedIds, sender, runner);
   }
 
   @Override

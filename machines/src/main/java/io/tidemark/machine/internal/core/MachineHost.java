@@ -109,7 +109,7 @@ public final class MachineHost<S> implements ReplicatedState {
     } else if (kind == PendingMessages.KIND) {
       parts.outgoing.apply(record);
     } else if (kind == AcceptedMessageIds.KIND) {
-      parts.marks.apply(record);
+      parts.acceptedIds.apply(record);
     } else if (kind == ParkedMessages.KIND) {
       parts.parkedMessages.apply(record);
     } else if (kind == ListRecord.KIND) {
@@ -385,7 +385,7 @@ public final class MachineHost<S> implements ReplicatedState {
     parts.timers.writeCheckpoint(out);
     parts.parkedMessages.writeCheckpoint(out);
     parts.outgoing.writeCheckpoint(out);
-    parts.marks.writeCheckpoint(out);
+    parts.acceptedIds.writeCheckpoint(out);
     parts.keys.writeCheckpoint(out);
     parts.lists.writeCheckpoint(out);
     outboxLimits.writeCheckpoint(out);
@@ -398,7 +398,7 @@ public final class MachineHost<S> implements ReplicatedState {
     parts.timers.readCheckpoint(in);
     parts.parkedMessages.readCheckpoint(in);
     parts.outgoing.readCheckpoint(in);
-    parts.marks.readCheckpoint(in);
+    parts.acceptedIds.readCheckpoint(in);
     parts.keys.readCheckpoint(in);
     parts.lists.readCheckpoint(in);
     outboxLimits.readCheckpoint(in);

@@ -44,7 +44,7 @@ public final class MachineHostComponents<S> {
   final IdempotencyKeys keys;
   final MachineLists<S> lists;
   final PendingMessages outgoing;
-  final AcceptedMessageIds marks = new AcceptedMessageIds();
+  final AcceptedMessageIds acceptedIds = new AcceptedMessageIds();
   final ParkedMessages parkedMessages;
   public final MessageChannel.Sender sender;
 
@@ -73,7 +73,7 @@ public final class MachineHostComponents<S> {
         new ParkedMessages(timers, clusterTime, host.memory(MemoryCategory.TIMERS), salt);
     this.sender =
         new MessageChannel.Sender(
-            logic.name(), host, outgoing, host.memory(MemoryCategory.WRITES), marks);
+            logic.name(), host, outgoing, host.memory(MemoryCategory.WRITES), acceptedIds);
   }
 
   /**

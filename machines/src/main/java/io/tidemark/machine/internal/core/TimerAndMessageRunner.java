@@ -94,7 +94,7 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
   }
 
   private boolean prepare(String id, String key) {
-    return parts.guard.holds(nameOf(id, key)) || leader.newest(id) != null;
+    return parts.guard.isPaused(nameOf(id, key)) || leader.newest(id) != null;
   }
 
   @Override

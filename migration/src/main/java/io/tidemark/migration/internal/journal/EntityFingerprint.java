@@ -12,22 +12,22 @@ import java.util.Optional;
  * @param highest the highest sequence number
  * @param events the number of undeleted events, or {@link #UNKNOWN}
  * @param hash a hash of other signs of change, such as the database's row versions
- * @param marks a hash of the sequence numbers and timestamps of the latest snapshot and the durable
+ * @param snapshotAndStateHash a hash of the sequence numbers and timestamps of the latest snapshot and the durable
  *     state. A snapshot could be saved after the fingerprint was taken, be copied, and then be deleted from the source, so that the next fingerprint shows no change. The migration detects this by comparing what it has read with this hash. It is {@link #UNKNOWN} for journals in which
  *     every deletion yields a new fingerprint
  */
-public record EntityFingerprint(long highest, long events, long hash, long marks) {
+public record EntityFingerprint(long highest, long events, long hash, long snapshotAndStateHash) {
   public static final long UNKNOWN = -1;
   public static final EntityFingerprint NONE = new EntityFingerprint(0, 0, 0, 0);
 
   /** Adds a snapshot or a state. */
   public EntityFingerprint with(long number, long timestamp) {
-    return new EntityFingerprint(highest, events, hash, marks + mix(mix(number) + timestamp));
+    return new EntityFingerprint(highest, events, hash, snapshotAndStateHash + mix(mix(number) + timestamp));
   }
 
   /** Adds a hash of the versions of rows. */
   public EntityFingerprint stamped(long stamp) {
-    return new EntityFingerprint(highest, events, mix(hash) + stamp, marks);
+    return new EntityFingerprint(highest, events, mix(hash) + stamp, snapshotAndStateHash);
   }
 
   /**
@@ -37,8 +37,8 @@ public record EntityFingerprint(long highest, long events, long hash, long marks
   public boolean has(Optional<Snapshot> snapshot, Optional<State> state) {
     EntityFingerprint found =
         snapshot.map(it -> NONE.with(it.sequenceNr(), it.timestamp())).orElse(NONE);
-    return marks == UNKNOWN
-        || marks == state.map(it -> found.with(it.revision(), it.timestamp())).orElse(found).marks;
+    return snapshotAndStateHash == UNKNOWN
+        || snapshotAndStateHash == state.map(it -> found.with(it.revision(), it.timestamp())).orElse(found).snapshotAndStateHash;
   }
 
   public static long mix(long value) {

@@ -52,8 +52,8 @@ final class LogFiles {
     LogRecovery.Recovered recovered =
         segments == null ? recovery.open() : recovery.reopen(end.known(), end.settled());
     context.metrics().recovered(persistenceId, System.nanoTime() - began, recovered.scanned());
-    cutBytes += recovered.cut();
-    opened.accept(recovered.marks());
+    cutBytes += recovered.truncatedBytes();
+    opened.accept(recovered.checkpoint());
     end.found(recovered.highest());
     // The order matters: a reader that sees the log open, or its new end, must also see its
     // segments.

@@ -38,17 +38,17 @@ public final class LogRecovery {
    * A log that is completely on disk.
    *
    * @param highest the last sequence number
-   * @param cut number of bytes of unfinished writes that were truncated
+   * @param truncatedBytes number of bytes of unfinished writes that were truncated
    * @param scanned number of bytes that were read and checked
    */
   record Recovered(
-      List<Segment> segments, LogCheckpoint marks, long highest, long cut, long scanned) {}
+      List<Segment> segments, LogCheckpoint checkpoint, long highest, long truncatedBytes, long scanned) {}
 
   private final String persistenceId;
   private final Path folder;
   private final FileHandlePool files;
   private final long settled;
-  private final LogCheckpoint marks;
+  private final LogCheckpoint checkpoint;
   private final List<Segment> segments = new ArrayList<>();
 
   /** Segments whose headers were lost. */
@@ -83,9 +83,9 @@ public final class LogRecovery {
     this.folder = folder;
     this.files = files;
     this.settled = settled;
-    this.marks = LogCheckpoint.read(persistenceId, folder);
-    this.durable = Math.max(marks.durable(), acknowledged);
-    this.highest = marks.durable();
+    this.checkpoint = LogCheckpoint.read(persistenceId, folder);
+    this.durable = Math.max(checkpoint.durable(), acknowledged);
+    this.highest = checkpoint.durable();
   }
 
   /**
@@ -106,12 +106,12 @@ public final class LogRecovery {
     RepairedSegment.finishReplacements(folder, files);
     openSegments();
     if (segments.isEmpty()) {
-      if (durable > marks.deleted()) {
-        throw damage(folder, 0, marks.deleted() + 1, "segments are missing");
+      if (durable > checkpoint.deleted()) {
+        throw damage(folder, 0, checkpoint.deleted() + 1, "segments are missing");
       }
-      return new Recovered(List.of(), marks, highest, 0, 0);
+      return new Recovered(List.of(), checkpoint, highest, 0, 0);
     }
-    if (segments.get(0).header.previousSequenceNr() > marks.deleted()) {
+    if (segments.get(0).header.previousSequenceNr() > checkpoint.deleted()) {
       return withoutBeginning();
     }
     int first = firstToScan();
@@ -119,14 +119,14 @@ public final class LogRecovery {
     Segment last = segments.get(goodSegment);
     endsInZeros = !last.hasBytesBehind(goodEnd);
     scanBeyond();
-    if (highest < marks.deleted() && durable <= marks.deleted()) {
+    if (highest < checkpoint.deleted() && durable <= checkpoint.deleted()) {
       return drop(0);
     }
     if (highest < durable) {
       throw damage(last.file, goodEnd, highest + 1, "unreadable entry that was flushed to disk");
     }
-    long cut = truncateAndFlush(first);
-    return new Recovered(List.copyOf(segments), marks, highest, cut, scanned);
+    long truncatedBytes = truncateAndFlush(first);
+    return new Recovered(List.copyOf(segments), checkpoint, highest, truncatedBytes, scanned);
   }
 
   /** A power loss can remove a segment that was not flushed, and leave the next one. */
@@ -134,25 +134,25 @@ public final class LogRecovery {
     goodEnd = SegmentHeader.SIZE;
     scanBeyond();
     Path oldest = segments.get(0).file;
-    if (durable > marks.deleted()) {
-      throw damage(oldest, 0, marks.deleted() + 1, "the previous segment is missing");
+    if (durable > checkpoint.deleted()) {
+      throw damage(oldest, 0, checkpoint.deleted() + 1, "the previous segment is missing");
     }
     LOG.warn(
         "Log of [{}]: truncated all entries after sequence number {} in {}, because earlier entries were not"
             + " flushed before a crash",
         persistenceId,
-        marks.durable(),
+        checkpoint.durable(),
         oldest);
     return drop(segments.stream().mapToLong(Segment::allocated).sum());
   }
 
   /** Drops all segments, for example those of a deleted log that reappeared after a power loss. */
-  private Recovered drop(long cut) throws IOException {
+  private Recovered drop(long truncatedBytes) throws IOException {
     for (Segment segment : segments) {
       segment.remove();
     }
     DurableFiles.forceDirectory(folder);
-    return new Recovered(List.of(), marks, marks.durable(), cut, scanned);
+    return new Recovered(List.of(), checkpoint, checkpoint.durable(), truncatedBytes, scanned);
   }
 
   private void openSegments() throws IOException {
@@ -175,7 +175,7 @@ public final class LogRecovery {
     }
     for (int i = 0; i < found.size(); i++) {
       if (i + 1 < found.size()
-          && SegmentFiles.firstSequenceNrIn(found.get(i + 1)) - 1 <= marks.deleted()) {
+          && SegmentFiles.firstSequenceNrIn(found.get(i + 1)) - 1 <= checkpoint.deleted()) {
         removeDeleted(found.get(i));
       } else {
         segments.add(openSegment(found.get(i)));
@@ -220,7 +220,7 @@ public final class LogRecovery {
   }
 
   private boolean isCompleteBefore(SegmentHeader header) {
-    return Math.max(header.durableSequenceNr(), marks.checked()) >= header.previousSequenceNr();
+    return Math.max(header.durableSequenceNr(), checkpoint.checked()) >= header.previousSequenceNr();
   }
 
   private void scan(int first) throws IOException {
@@ -244,9 +244,9 @@ public final class LogRecovery {
    */
   private void scan(Segment segment) throws IOException {
     goodEnd = SegmentHeader.SIZE;
-    if (marks.endIn(segment)) {
-      highest = marks.durable();
-      goodEnd = marks.position();
+    if (checkpoint.endIn(segment)) {
+      highest = checkpoint.durable();
+      goodEnd = checkpoint.position();
     }
     IndexFile.recover(segment, goodEnd);
     long began = goodEnd;
@@ -289,11 +289,11 @@ public final class LogRecovery {
 
   private long truncateAndFlush(int first) throws IOException {
     Segment last = segments.get(goodSegment);
-    long cut = endsInZeros ? 0 : last.allocated() - goodEnd;
+    long truncatedBytes = endsInZeros ? 0 : last.allocated() - goodEnd;
     boolean removed = segments.size() - 1 > goodSegment;
     while (segments.size() - 1 > goodSegment) {
       Segment unreachable = segments.remove(segments.size() - 1);
-      cut += unreachable.allocated();
+      truncatedBytes += unreachable.allocated();
       unreachable.remove();
     }
     for (Path index : staleIndexFiles) {
@@ -310,7 +310,7 @@ public final class LogRecovery {
       long from = Math.min(durable, settled);
       segment.settle(segment.index.positionBefore(from), endsInZeros && segment.equals(last));
     }
-    if (cut > 0) {
+    if (truncatedBytes > 0) {
       LOG.warn(
           "Log of [{}]: truncated an unfinished write after sequence number {} in {} at position {};"
               + " it was not flushed before a crash, and was acknowledged only if the flush policy is os",
@@ -319,7 +319,7 @@ public final class LogRecovery {
           last.file,
           goodEnd);
     }
-    return cut;
+    return truncatedBytes;
   }
 
   private DamagedLogException damage(Path file, long position, long sequenceNr, String what) {

@@ -24,7 +24,7 @@ public final class LogCleaner {
   public LogCleaner(CompactionPassPlan plan, CleanerSizes sizes) {
     this.plan = plan;
     this.sizes = sizes;
-    this.replaced = new ReplacedRecords(sizes.marks());
+    this.replaced = new ReplacedRecords(sizes.replacedRecords());
   }
 
   public CompactionPassPlan plan() {

@@ -116,7 +116,7 @@ final class ManifestCaptureAttempt {
     Consumer<List<BackupResponse>> next =
         described -> {
           if (!fails(withoutUnavailable(described))) {
-            hold(() -> release(ids.getAsLong(), taken));
+            pauseCommits(() -> release(ids.getAsLong(), taken));
           }
         };
     if (history.failures >= 2 || history.hadSlowLeaders || hasLongUnavailable()) {
@@ -159,7 +159,7 @@ final class ManifestCaptureAttempt {
     return delays.getOrDefault(image.partition(id).leader(), 0L) > roundMs / 2;
   }
 
-  private void hold(Runnable next) {
+  private void pauseCommits(Runnable next) {
     partitions.sort(Comparator.comparing(it -> !isSlow(it)));
     int slow = (int) partitions.stream().filter(this::isSlow).count();
     history.hadSlowLeaders = slow > 0;

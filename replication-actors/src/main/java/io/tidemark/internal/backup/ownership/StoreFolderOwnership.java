@@ -265,10 +265,10 @@ public final class StoreFolderOwnership {
           long above = Math.max(lastId, top == null ? 0 : top.number());
           FencingToken first = new FencingToken(Math.max(above + 1, stopwatch()), port.process());
           // The next look must still find a rival's note.
-          Listing marks = new Listing(found.marks(), List.of());
+          Listing tokens = new Listing(found.tokens(), List.of());
           commit(
               ownership -> ownership.beginning(first, top),
-              () -> write(folder -> folder.mark(first, marks), top == null ? 0 : 1, () -> {}));
+              () -> write(folder -> folder.mark(first, tokens), top == null ? 0 : 1, () -> {}));
         },
         this::failed);
   }

@@ -182,12 +182,12 @@ final class Group {
     }
     Member member = add(consumer.membership.id(), 0, consumer.topics(), sessionTimeoutMs);
     member.consumer = consumer;
-    hold(member, before == null ? Set.of() : before.held);
+    assignFreePartitions(member, before == null ? Set.of() : before.held);
     return member;
   }
 
   /** Gives a member those of the partitions that are free. */
-  void hold(Member member, Collection<PartitionId> partitions) {
+  void assignFreePartitions(Member member, Collection<PartitionId> partitions) {
     for (PartitionId partition : partitions) {
       if (holders.putIfAbsent(partition, member.id) == null) {
         member.held.add(partition);
@@ -220,7 +220,7 @@ final class Group {
     holders.clear();
     for (GroupRecord.Member each : record.members()) {
       Member member = add(each.id(), each.joined(), each.topics(), each.sessionTimeoutMs());
-      hold(member, each.held());
+      assignFreePartitions(member, each.held());
       for (GroupRecord.ConsumerState stored : each.consumer()) {
         member.consumer = new ConsumerProtocolMember(stored, each.held());
         member.topics = member.consumer.topics();

@@ -59,8 +59,8 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
       proxies().forEach(group::remove);
     } else if (proxies().isEmpty()) {
       updateProxies();
-      consumers().forEach(it -> group.hold(proxyOf(it), assignmentOf(it)));
-      consumers().forEach(it -> group.hold(proxyOf(it), ownedBy(it)));
+      consumers().forEach(it -> group.assignFreePartitions(proxyOf(it), assignmentOf(it)));
+      consumers().forEach(it -> group.assignFreePartitions(proxyOf(it), ownedBy(it)));
     }
   }
 

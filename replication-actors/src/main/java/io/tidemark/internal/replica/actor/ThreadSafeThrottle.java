@@ -123,7 +123,7 @@ public final class ThreadSafeThrottle {
       long pause = super.await(who);
       if (pause == 0) {
         holder = who;
-        memory.set((long) sizes().map() + sizes().marks());
+        memory.set((long) sizes().map() + sizes().replacedRecords());
       }
       return pause;
     }

@@ -160,7 +160,7 @@ public final class GroupMemberCore {
   }
 
   /** Adds a partition that the consumer selected itself, until the consumer leaves. */
-  public void hold(PartitionId partition) {
+  public void assignManually(PartitionId partition) {
     held.putIfAbsent(partition, new Reading());
   }
 

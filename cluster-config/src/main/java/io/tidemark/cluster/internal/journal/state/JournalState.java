@@ -200,8 +200,8 @@ public final class JournalState implements ReplicatedState {
       return log.timestamp() < timed.deadlineMs()
           ? run(timed.command())
           : withPosition(false, StreamHead.NONE);
-    } else if (command instanceof SetCompactionLimit hold) {
-      return hold(hold);
+    } else if (command instanceof SetCompactionLimit limitCommand) {
+      return setCompactionLimit(limitCommand);
     }
     throw new IllegalArgumentException("unknown command " + command);
   }
@@ -330,14 +330,14 @@ public final class JournalState implements ReplicatedState {
     return new Result(true, StreamHead.NONE).encode();
   }
 
-  private ByteBuffer hold(SetCompactionLimit hold) {
-    String name = HOLDS + hold.reader();
+  private ByteBuffer setCompactionLimit(SetCompactionLimit limitCommand) {
+    String name = HOLDS + limitCommand.reader();
     Pending pending = inFlight.get(name);
     long currentLimit =
         pending == null
             ? compactionLimits.getOrDefault(name, SetCompactionLimit.RELEASE)
             : pending.head().number();
-    boolean releases = hold.offset() < 0;
+    boolean releases = limitCommand.offset() < 0;
     if (name.length() > 255
         || !releases && currentLimit < 0 && compactionLimits.size() >= MAX_COMPACTION_LIMITS) {
       return Result.failure(
@@ -347,11 +347,11 @@ public final class JournalState implements ReplicatedState {
     }
     if (releases && currentLimit >= 0) {
       write(name, keyOf(name), null, List.of(), new StreamHead(SetCompactionLimit.RELEASE, -1));
-    } else if (hold.offset() > currentLimit) {
-      List<Header> link = List.of(new StreamLinkHeader(-1, hold.offset()).header());
-      write(name, keyOf(name), ByteBuffer.allocate(0), link, new StreamHead(hold.offset(), -1));
+    } else if (limitCommand.offset() > currentLimit) {
+      List<Header> link = List.of(new StreamLinkHeader(-1, limitCommand.offset()).header());
+      write(name, keyOf(name), ByteBuffer.allocate(0), link, new StreamHead(limitCommand.offset(), -1));
     }
-    return new Result(true, new StreamHead(Math.max(currentLimit, hold.offset()), -1)).encode();
+    return new Result(true, new StreamHead(Math.max(currentLimit, limitCommand.offset()), -1)).encode();
   }
 
   private static ByteBuffer keyOf(String name) {

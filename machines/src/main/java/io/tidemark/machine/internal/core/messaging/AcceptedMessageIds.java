@@ -32,7 +32,7 @@ public final class AcceptedMessageIds {
     public static final LastAcceptedId NONE = new LastAcceptedId(-1, -1);
   }
 
-  private final Map<PartitionId, LastAcceptedId> marks = new LinkedHashMap<>();
+  private final Map<PartitionId, LastAcceptedId> lastBySender = new LinkedHashMap<>();
 
   private static ByteBuffer keyOf(PartitionId from) {
     return MachineRecords.key(KIND, "", from.topicId() + "/" + from.partition());
@@ -42,10 +42,10 @@ public final class AcceptedMessageIds {
     String[] name = MachineRecords.nameOf(record.key()).split("/", 2);
     PartitionId from = new PartitionId(UUID.fromString(name[0]), Integer.parseInt(name[1]));
     if (record.value() == null) {
-      marks.remove(from);
+      lastBySender.remove(from);
     } else {
       FieldReader in = new FieldReader(record.value());
-      marks.put(from, new LastAcceptedId((int) in.number(), in.number()));
+      lastBySender.put(from, new LastAcceptedId((int) in.number(), in.number()));
     }
   }
 
@@ -54,24 +54,24 @@ public final class AcceptedMessageIds {
    */
   AcceptedMessageIds copy() {
     AcceptedMessageIds copy = new AcceptedMessageIds();
-    copy.marks.putAll(marks);
+    copy.lastBySender.putAll(lastBySender);
     return copy;
   }
 
   LastAcceptedId lastFrom(PartitionId from) {
-    return marks.getOrDefault(from, LastAcceptedId.NONE);
+    return lastBySender.getOrDefault(from, LastAcceptedId.NONE);
   }
 
   boolean covers(PartitionId from, MessageEnvelope envelope) {
-    LastAcceptedId mark = marks.get(from);
-    return mark != null
-        && (envelope.epoch() == mark.epoch()
-            ? envelope.offset() <= mark.offset()
-            : envelope.epoch() < mark.epoch());
+    LastAcceptedId lastAccepted = lastBySender.get(from);
+    return lastAccepted != null
+        && (envelope.epoch() == lastAccepted.epoch()
+            ? envelope.offset() <= lastAccepted.offset()
+            : envelope.epoch() < lastAccepted.epoch());
   }
 
   void append(PartitionId from, MessageEnvelope last, ReplicatedStateLog log) {
-    marks.put(from, new LastAcceptedId(last.epoch(), last.offset()));
+    lastBySender.put(from, new LastAcceptedId(last.epoch(), last.offset()));
     ByteBuffer value = new FieldWriter().number(last.epoch()).number(last.offset()).toBuffer();
     log.append(keyOf(from), value, List.of(), null);
   }
@@ -81,16 +81,16 @@ public final class AcceptedMessageIds {
    * leader also knows of the deletion and rejects the topic's messages.
    */
   void removeDeleted(MetadataImage image, ReplicatedStateLog log) {
-    for (PartitionId from : marks.keySet().stream().filter(image::isDeleted).toList()) {
-      marks.remove(from);
+    for (PartitionId from : lastBySender.keySet().stream().filter(image::isDeleted).toList()) {
+      lastBySender.remove(from);
       log.append(keyOf(from), null, List.of(), null);
       log.endGroup();
     }
   }
 
   public void writeCheckpoint(CheckpointWriter out) {
-    out.fields.number(marks.size());
-    marks.forEach(
+    out.fields.number(lastBySender.size());
+    lastBySender.forEach(
         (from, last) ->
             out.fields
                 .text(from.topicId().toString())
@@ -102,7 +102,7 @@ public final class AcceptedMessageIds {
   public void readCheckpoint(CheckpointReader in) {
     in.fields.list(
         it ->
-            marks.put(
+            lastBySender.put(
                 new PartitionId(UUID.fromString(it.text()), (int) it.number()),
                 new LastAcceptedId((int) it.number(), it.number())));
   }

@@ -14,7 +14,7 @@ public final class MachineFailure extends RuntimeException {
   public final ErrorCode error;
 
   /** What a replica would need in order to succeed, or null if another release would not help. */
-  public final transient RequiredCapability need;
+  public final transient RequiredCapability requiredCapability;
 
   public final transient List<SerializedThrowable> thrown;
 
@@ -23,10 +23,10 @@ public final class MachineFailure extends RuntimeException {
   }
 
   public MachineFailure(
-      ErrorCode error, String reason, RequiredCapability need, List<SerializedThrowable> thrown) {
+      ErrorCode error, String reason, RequiredCapability requiredCapability, List<SerializedThrowable> thrown) {
     super(reason, null, false, false);
     this.error = error;
-    this.need = need;
+    this.requiredCapability = requiredCapability;
     this.thrown = thrown;
   }
 

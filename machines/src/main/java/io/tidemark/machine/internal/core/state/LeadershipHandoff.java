@@ -95,10 +95,10 @@ public final class LeadershipHandoff {
 
   /** Looks for a replica on which this call would not fail. Returns whether it should wait. */
   public boolean seek(MachineFailure failure) {
-    if (failure.need == null) {
+    if (failure.requiredCapability == null) {
       return false;
     }
-    PeerCapabilityPoller.Poll poll = polls.about(failure.need);
+    PeerCapabilityPoller.Poll poll = polls.about(failure.requiredCapability);
     if (poll != null && poll.hasAnswer(PeerCapabilityPoller.WOULD_LEAD) && waitUntil == NEVER) {
       waitUntil = host.now() + HAND_OVER_NANOS;
       host.warn(
@@ -113,7 +113,7 @@ public final class LeadershipHandoff {
    */
   public boolean holds(MachineCall call) {
     return !polls.isEmpty()
-        && polls.any((need, poll) -> need.concerns(call) && !isMet(need) && isWorthWaiting(poll));
+        && polls.any((capability, poll) -> capability.concerns(call) && !isMet(capability) && isWorthWaiting(poll));
   }
 
   private boolean isWorthWaiting(PeerCapabilityPoller.Poll poll) {
@@ -123,10 +123,10 @@ public final class LeadershipHandoff {
   }
 
   /** A result becomes readable when the type that has replied starts on this node. */
-  private boolean isMet(RequiredCapability need) {
-    return need.equals(EmptyStateHistory.ANY_NEW) || need instanceof RequiredCapability.Call
-        ? has(need)
-        : need instanceof RequiredCapability.State it && !problems.hasFault(it.id());
+  private boolean isMet(RequiredCapability capability) {
+    return capability.equals(EmptyStateHistory.ANY_NEW) || capability instanceof RequiredCapability.Call
+        ? has(capability)
+        : capability instanceof RequiredCapability.State it && !problems.hasFault(it.id());
   }
 
   public void timePassed() {
@@ -169,7 +169,7 @@ public final class LeadershipHandoff {
   private void askAbout(String id) {
     MachineState<?> tip = store.find(id);
     if (tip != null && tip.state() == null) {
-      polls.about(store.unavailable(id).need);
+      polls.about(store.unavailable(id).requiredCapability);
     }
   }
 
@@ -183,37 +183,37 @@ public final class LeadershipHandoff {
     }
   }
 
-  private void asked(boolean byLeader, RequiredCapability need, Consumer<ByteBuffer> answer) {
-    if (need instanceof RequiredCapability.State state && store.find(state.id()) == null) {
-      if (!store.load(state.id(), () -> asked(byLeader, need, answer))) {
+  private void asked(boolean byLeader, RequiredCapability capability, Consumer<ByteBuffer> answer) {
+    if (capability instanceof RequiredCapability.State state && store.find(state.id()) == null) {
+      if (!store.load(state.id(), () -> asked(byLeader, capability, answer))) {
         answer.accept(null);
       }
       return;
     }
-    boolean has = has(need);
-    if (has && leads() && need instanceof RequiredCapability.State state && state.hasDiverged()) {
+    boolean has = has(capability);
+    if (has && leads() && capability instanceof RequiredCapability.State state && state.hasDiverged()) {
       repair.accept(state.id());
     } else if (!has && byLeader && !leads()) {
       // Start a poll here too, or leadership might move to this equally incapable replica first.
-      polls.about(need);
+      polls.about(capability);
     }
     byte able = polls.hasAblerPeer() ? PeerCapabilityPoller.HAS : PeerCapabilityPoller.WOULD_LEAD;
     answer.accept(ByteBuffer.wrap(new byte[] {has ? able : PeerCapabilityPoller.LACKS}));
   }
 
-  private boolean has(RequiredCapability need) {
-    if (need instanceof RequiredCapability.Version required) {
+  private boolean has(RequiredCapability capability) {
+    if (capability instanceof RequiredCapability.Version required) {
       // The older code may be back because this one cannot read something.
       return logic.settings().version() >= required.version() && !polls.hasAblerPeer();
-    } else if (need instanceof RequiredCapability.State state) {
+    } else if (capability instanceof RequiredCapability.State state) {
       return state.equals(EmptyStateHistory.ANY_NEW)
           ? store.empty.knowsDeleted()
           : store.find(state.id()).state() != null;
-    } else if (need instanceof RequiredCapability.Call call) {
+    } else if (capability instanceof RequiredCapability.Call call) {
       return MachineFailure.canRead(logic, call.message());
-    } else if (need instanceof RequiredCapability.Attempt attempt) {
+    } else if (capability instanceof RequiredCapability.Attempt attempt) {
       return MachineFailure.succeeds(() -> logic.callClassOf(attempt.request()));
     }
-    throw new IllegalArgumentException("unexpected " + need);
+    throw new IllegalArgumentException("unexpected " + capability);
   }
 }

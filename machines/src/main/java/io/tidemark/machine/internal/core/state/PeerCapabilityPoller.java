@@ -61,23 +61,23 @@ final class PeerCapabilityPoller {
   }
 
   /** Starts a poll unless it exists. Returns null while too many are open. */
-  Poll about(RequiredCapability need) {
-    if (polls.size() >= MAX_POLLS && !polls.containsKey(need)) {
+  Poll about(RequiredCapability capability) {
+    if (polls.size() >= MAX_POLLS && !polls.containsKey(capability)) {
       dropEnded();
     }
-    if (polls.size() < MAX_POLLS && !polls.containsKey(need)) {
-      polls.put(need, new Poll());
-      ask(need, polls.get(need));
+    if (polls.size() < MAX_POLLS && !polls.containsKey(capability)) {
+      polls.put(capability, new Poll());
+      ask(capability, polls.get(capability));
     }
-    return polls.get(need);
+    return polls.get(capability);
   }
 
-  private void ask(RequiredCapability need, Poll poll) {
+  private void ask(RequiredCapability capability, Poll poll) {
     for (int peer : host.peers()) {
       askedSince.putIfAbsent(peer, host.now());
       host.askPeer(
           peer,
-          questions.apply(need),
+          questions.apply(capability),
           answer -> {
             askedSince.remove(peer);
             poll.answers.put(peer, answer.get(answer.position()));

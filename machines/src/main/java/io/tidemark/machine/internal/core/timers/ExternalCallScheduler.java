@@ -188,7 +188,7 @@ final class ExternalCallScheduler {
     long bytes = change * ((long) FLIGHT_BYTES + due.bytes());
     windowOf(due.callQueue()).calls += change;
     windowOf(due.callQueue()).bytes += bytes;
-    timers.hold(bytes);
+    timers.adjustHeapBytes(bytes);
   }
 
   private void attempt(Read read) {

@@ -153,12 +153,12 @@ public final class MachineTimers {
       enqueue(due);
       clusterTime.applied(timer.startedMs());
     }
-    hold(0);
+    adjustHeapBytes(0);
     return old;
   }
 
   /** Counts more or fewer bytes of calls that a leader has in its heap. */
-  void hold(long change) {
+  void adjustHeapBytes(long change) {
     heldBytes += change;
     long indexed = Math.max(index.bytes(), (long) TIMER_BYTES * size());
     memory.set(heldBytes + calls.bytes() + recent.bytes() + indexed);
@@ -259,6 +259,6 @@ public final class MachineTimers {
     calls.readCheckpoint(in, memory);
     // A leader may have written the checkpoint, and its attempts have ended with it.
     reset();
-    hold(0);
+    adjustHeapBytes(0);
   }
 }

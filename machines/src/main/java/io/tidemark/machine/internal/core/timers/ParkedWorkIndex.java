@@ -141,7 +141,7 @@ public final class ParkedWorkIndex {
 
   private void updateMemory() {
     long bytes = (long) ITEM_BYTES * Math.max(0, byOffset.size() - ASSURED_ITEMS);
-    timers.hold(bytes - heldBytes);
+    timers.adjustHeapBytes(bytes - heldBytes);
     heldBytes = bytes;
   }
 

@@ -20,14 +20,14 @@ public interface TimerCrashGuard {
 
   /** Throws if an operator has paused the timer. */
   default void requireAllowed(String name) {
-    if (holds(name)) {
+    if (isPaused(name)) {
       throw new MachineFailure(
           ErrorCode.HANDLER_FAILED, "its leader's setting " + SETTING + " pauses this timer");
     }
   }
 
   /** Returns whether the operator has forbidden this timer to run. */
-  default boolean holds(String name) {
+  default boolean isPaused(String name) {
     return false;
   }
 
