@@ -65,11 +65,6 @@ public final class LatencyHistogram {
     return sumNanos;
   }
 
-  /** The mean in nanoseconds; 0 when nothing was recorded. */
-  public long meanNanos() {
-    return count == 0 ? 0 : sumNanos / count;
-  }
-
   /** The maximum in nanoseconds; 0 when nothing was recorded. */
   public long maxNanos() {
     return maxNanos;

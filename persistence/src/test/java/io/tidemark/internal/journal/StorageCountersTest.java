@@ -62,7 +62,7 @@ class StorageCountersTest {
     assertEquals(4_000_000, seen.bytes());
     assertEquals(3.0, seen.entriesPerCommit());
     assertEquals(40_000, seen.flush().count());
-    assertEquals(1_000_000, seen.flush().meanNanos());
+    assertEquals(40_000 * 1_000_000L, seen.flush().sumNanos());
     assertEquals(1_000_000, seen.flush().percentileNanos(50));
   }
 
@@ -75,7 +75,7 @@ class StorageCountersTest {
     assertEquals(1, counters.snapshot().commits());
     assertEquals(0, counters.snapshot().flush().count());
     assertEquals(0, counters.snapshot().flush().percentileNanos(99));
-    assertEquals(0, counters.snapshot().flush().meanNanos());
+    assertEquals(0, counters.snapshot().flush().sumNanos());
   }
 
   @Test

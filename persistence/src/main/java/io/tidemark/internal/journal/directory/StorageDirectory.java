@@ -288,11 +288,6 @@ public final class StorageDirectory implements AutoCloseable {
     return lock.isGone();
   }
 
-  /** Returns whether every write that was acknowledged before this start is still on disk. */
-  public boolean cleanStart() {
-    return isComplete("");
-  }
-
   /**
    * Returns whether the journals with this name prefix still have every write that they
    * acknowledged before this start. That is always true for journals that flush before they

@@ -50,7 +50,7 @@ class StorageDirectoryTest {
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
       id = directory.directoryId();
       assertEquals(StartCondition.NEW, directory.start());
-      assertTrue(directory.cleanStart());
+      assertTrue(directory.isComplete("os"));
       assertEquals(
           "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(path())));
       for (String file : new String[] {"meta.properties", "lock"}) {
@@ -240,16 +240,16 @@ class StorageDirectoryTest {
     StorageDirectory.open(path(), NONE, "boot-1").markCleanAndClose();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
       assertEquals(StartCondition.CLEAN_SHUTDOWN, directory.start());
-      assertTrue(directory.cleanStart());
+      assertTrue(directory.isComplete("os"));
     }
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
       assertEquals(StartCondition.SAME_BOOT, directory.start());
-      assertTrue(directory.cleanStart());
+      assertTrue(directory.isComplete("os"));
       directory.acknowledgesUnflushed("os");
     }
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-3")) {
       assertEquals(StartCondition.UNCLEAN, directory.start());
-      assertFalse(directory.cleanStart());
+      assertFalse(directory.isComplete("os"));
     }
   }
 
@@ -287,7 +287,7 @@ class StorageDirectoryTest {
     StorageDirectory.open(path(), NONE, "boot-1").close();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
       assertEquals(StartCondition.UNCLEAN, directory.start());
-      assertTrue(directory.cleanStart());
+      assertTrue(directory.isComplete("os"));
     }
   }
 
@@ -296,7 +296,7 @@ class StorageDirectoryTest {
     StorageDirectory.open(path(), NONE, "boot-1").close();
     LogFixture.damage(path().resolve("lock"), 7);
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-1")) {
-      assertFalse(directory.cleanStart());
+      assertFalse(directory.isComplete("os"));
     }
   }
 

@@ -10,7 +10,6 @@ import java.util.Objects;
  */
 public record SettingsOwner(Kind kind, String name) {
   public static final SettingsOwner ALL_BROKERS = new SettingsOwner(Kind.BROKER, "");
-  public static final SettingsOwner ALL_USERS = new SettingsOwner(Kind.QUOTA, "");
 
   /** What the settings are about. */
   public enum Kind {

@@ -101,7 +101,7 @@ class FeatureLevelChangesTest {
         new ControllerInput.Decide(
             -7,
             changes -> {
-              changes.add(new MetadataRecord.SettingsChanged(SettingsOwner.ALL_USERS, Map.of()));
+              changes.add(new MetadataRecord.SettingsChanged(new SettingsOwner(SettingsOwner.Kind.QUOTA, ""), Map.of()));
               return new ControllerResponse.Done(ErrorCode.NONE);
             }));
 
