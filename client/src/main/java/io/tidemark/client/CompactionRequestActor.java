@@ -92,7 +92,9 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
 
   private Behavior<Object> onTick() {
     if (now() > LONGEST_PASS.toNanos()) {
-      return fail(ErrorCode.REQUEST_TIMED_OUT, "the compaction pass has not finished within an hour; it continues");
+      return fail(
+          ErrorCode.REQUEST_TIMED_OUT,
+          "the compaction pass has not finished within an hour; it continues");
     }
     if (now() - readyAt > timeout.toNanos()) {
       return skip(obstacle);

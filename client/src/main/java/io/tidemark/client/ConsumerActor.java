@@ -586,7 +586,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     }
     GroupException ended =
         new GroupException(
-            ErrorCode.CLIENT_CLOSED, groupId, "the consumer stopped before the offset was committed");
+            ErrorCode.CLIENT_CLOSED,
+            groupId,
+            "the consumer stopped before the offset was committed");
     commits.values().forEach(result -> result.completeExceptionally(ended));
     setup.ended().complete(Done.getInstance());
     return this;

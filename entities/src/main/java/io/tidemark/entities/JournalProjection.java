@@ -43,8 +43,9 @@ import java.util.function.Function;
  * }</pre>
  *
  * <p>The projection runs as a cluster singleton. It delivers each entity's events in order and at
- * least once, so the handler must be idempotent. If the handler fails, the event is reported in the cluster's status, and retried until it succeeds or you {@link #skip} it. Later events of the same journal partition wait, while other
- * partitions continue.
+ * least once, so the handler must be idempotent. If the handler fails, the event is reported in the
+ * cluster's status, and retried until it succeeds or you {@link #skip} it. Later events of the same
+ * journal partition wait, while other partitions continue.
  */
 public final class JournalProjection {
   static final String ENTITY_TYPE = "tidemark-projection";
@@ -81,7 +82,8 @@ public final class JournalProjection {
     this.name = name;
     this.runner = runner;
     this.stream =
-        ReaderRestarter.restartWithBackoff("Projection " + ReaderRestarter.uniqueName(stores, name), this::run)
+        ReaderRestarter.restartWithBackoff(
+                "Projection " + ReaderRestarter.uniqueName(stores, name), this::run)
             .<Object>map(saved -> saved)
             .via(running.flow());
   }

@@ -62,14 +62,15 @@ import java.util.function.Function;
  *         (id, event) -> List.of(new ProducerRecord<>("orders", id, toJson(event))));
  * }</pre>
  *
- * <p>The events are themselves stored in a topic, whose partitions the nodes divide among themselves through the
- * consumer group {@code tidemark-outbox-NAME}, whose offsets never expire. For state machines, the group is {@code tidemark-outbox-NAME@TOPIC}. Compaction
- * keeps all unpublished events, even while the outbox is stopped, so {@code remove} an outbox that
- * you no longer need.
+ * <p>The events are themselves stored in a topic, whose partitions the nodes divide among
+ * themselves through the consumer group {@code tidemark-outbox-NAME}, whose offsets never expire.
+ * For state machines, the group is {@code tidemark-outbox-NAME@TOPIC}. Compaction keeps all
+ * unpublished events, even while the outbox is stopped, so {@code remove} an outbox that you no
+ * longer need.
  *
- * <p>If the function that turns an event into records throws, or a topic cannot accept a record, the event is retried and reported
- * in the cluster's status until it succeeds or you {@link #skip} it. Later events of the same
- * partition wait, while other partitions continue.
+ * <p>If the function that turns an event into records throws, or a topic cannot accept a record,
+ * the event is retried and reported in the cluster's status until it succeeds or you {@link #skip}
+ * it. Later events of the same partition wait, while other partitions continue.
  */
 public final class Outbox {
   private static final int MAX_RECORDS_IN_TRANSACTION = 10_000;
@@ -201,7 +202,8 @@ public final class Outbox {
   private Outbox keepRunning(ProducerSettings<?, ?> producer) {
     RunningOutboxes.get(log.system()).add(log.name(), running);
     ForeignStages.detach(
-            ReaderRestarter.restartWithBackoff("Outbox " + log.name(), () -> run(producer.forBytes()))
+            ReaderRestarter.restartWithBackoff(
+                    "Outbox " + log.name(), () -> run(producer.forBytes()))
                 .via(running.flow())
                 .run(log.system()))
         .exceptionally(
@@ -282,7 +284,8 @@ public final class Outbox {
             deleteGroup(log, REMOVE_ATTEMPTS)
                 .thenCompose(
                     deleted ->
-                        new CompactionLimitUpdater(log).setForAllPartitions(SetCompactionLimit.RELEASE)));
+                        new CompactionLimitUpdater(log)
+                            .setForAllPartitions(SetCompactionLimit.RELEASE)));
   }
 
   private static CompletionStage<Done> deleteGroup(OutboxLog log, int attempts) {

@@ -38,9 +38,10 @@ import org.jspecify.annotations.Nullable;
  * Runs a {@link JournalMigration}, which copies entities from one Akka Persistence journal to
  * another, from the command line.
  *
- * <p>Start it in place of the application, with the class path, configuration and data directory of one of the application's Tidemark nodes. The process joins the cluster as that node. Run the copy on one node, and
- * pass the single argument {@code serve} on all other nodes, which then only host their replicas.
- * Without arguments, the command prints its options.
+ * <p>Start it in place of the application, with the class path, configuration and data directory of
+ * one of the application's Tidemark nodes. The process joins the cluster as that node. Run the copy
+ * on one node, and pass the single argument {@code serve} on all other nodes, which then only host
+ * their replicas. Without arguments, the command prints its options.
  */
 @ApiMayChange
 public final class MigrationCommand {

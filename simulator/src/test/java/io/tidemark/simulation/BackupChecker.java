@@ -31,9 +31,9 @@ import java.util.UUID;
  *
  * <p>A backup must show all partitions at the same instant. To achieve this, the controller briefly
  * pauses commits on all leaders. This class records what is really committed when that pause ends,
- * and compares each backup manifest with it (invariant 25). It also checks
- * that backups do not expire early when wall clocks jump, and that every retained backup still has
- * its objects (invariant 26).
+ * and compares each backup manifest with it (invariant 25). It also checks that backups do not
+ * expire early when wall clocks jump, and that every retained backup still has its objects
+ * (invariant 26).
  */
 public final class BackupChecker implements Workload {
 
@@ -217,7 +217,8 @@ public final class BackupChecker implements Workload {
                                     moments.stream()
                                         .map(it -> it.ends() + " in " + it.image().partitions())
                                         .toList()))));
-        manifest.older()
+        manifest
+            .older()
             .forEach(
                 (id, timeMs) -> {
                   sim.coverage.count("cut-with-older-part");
@@ -225,7 +226,10 @@ public final class BackupChecker implements Workload {
                       .noneMatch(
                           it ->
                               it.backup().timeMs() == timeMs
-                                  && manifest.partitions().get(id).equals(it.partitions().get(id)))) {
+                                  && manifest
+                                      .partitions()
+                                      .get(id)
+                                      .equals(it.partitions().get(id)))) {
                     throw new InvariantViolation(
                         "25", "%s has %s as no earlier backup".formatted(backup, id));
                   }
@@ -244,7 +248,8 @@ public final class BackupChecker implements Workload {
         .findFirst()
         .ifPresent(
             oldest ->
-                manifests.get(oldest)
+                manifests
+                    .get(oldest)
                     .partitions()
                     .forEach((id, part) -> sim.archive.mayDeleteBelow(id, part.range().start())));
   }

@@ -65,7 +65,8 @@ final class CoverageRecorder {
     }
   }
 
-  private static String truncation(SimulatedReplica replica, ReplicaInput input, LogTruncated truncation) {
+  private static String truncation(
+      SimulatedReplica replica, ReplicaInput input, LogTruncated truncation) {
     if (truncation.endOffset() == replica.log.state().endOffset()) {
       return "truncation-of-epochs-only";
     }

@@ -16,7 +16,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Imitates an outbox, which publishes entities' events to a topic, by reading the first partition
- * of the simulated journal in log order. Like an outbox, it sets a compaction limit at its position, so that unread events are kept.
+ * of the simulated journal in log order. Like an outbox, it sets a compaction limit at its
+ * position, so that unread events are kept.
  *
  * <p>It must see every write after its first limit, even if the entity has since deleted those
  * events, except for the writes of entities that were purged, that is, completely erased (invariant

@@ -187,7 +187,9 @@ public final class LinkFaults {
     long nanos = STABLE + random.below(5 * STABLE);
     expect(2, smaller);
     for (SimulatedNode node : smaller) {
-      sim.nodes().stream().filter(it -> !smaller.contains(it)).forEach(it -> disconnectBothWays(node, it, nanos));
+      sim.nodes().stream()
+          .filter(it -> !smaller.contains(it))
+          .forEach(it -> disconnectBothWays(node, it, nanos));
       node.broker().sessions().member.disconnectedUntil = sim.now + nanos + STABLE / 3;
     }
     pass(nanos);

@@ -132,7 +132,8 @@ final class QuorumChecker {
         knownVoters(member, recorded.voters());
       } else if (persist.event() instanceof LogTruncated truncation
           && truncation.endOffset() < member.seenHighWatermark) {
-        throw violation(member, "truncates to " + truncation.endOffset() + ", below its high watermark");
+        throw violation(
+            member, "truncates to " + truncation.endOffset() + ", below its high watermark");
       }
     }
   }

@@ -39,7 +39,9 @@ final class ResponseChecker {
    */
   void produced(SimulatedReplica by, ProduceRequest request, ProduceResponse response) {
     PartitionChecker checker = sim.invariants.partition(by.partition);
-    if (response.error() != ErrorCode.NONE || request.acks() == Acks.NONE || !checker.isJoined(by)) {
+    if (response.error() != ErrorCode.NONE
+        || request.acks() == Acks.NONE
+        || !checker.isJoined(by)) {
       return;
     }
     RecordBatch batch = RecordBatch.at(request.batches(), request.batches().position());

@@ -38,7 +38,8 @@ import java.util.TreeMap;
  * @param manifest the backup's manifest
  * @param moment what was committed when the backup was taken
  */
-public record RestoredCluster(Simulation source, BackupManifest manifest, BackupChecker.Moment moment) {
+public record RestoredCluster(
+    Simulation source, BackupManifest manifest, BackupChecker.Moment moment) {
 
   /** Any kept backup that has the clients' topics; null for none. */
   static RestoredCluster of(Simulation source) {
@@ -75,7 +76,8 @@ public record RestoredCluster(Simulation source, BackupManifest manifest, Backup
   /** Returns when all topics have leaders. */
   void restoreInto(Simulation sim) {
     sim.archive.store = source.archive.store;
-    manifest.partitions()
+    manifest
+        .partitions()
         .forEach(
             (id, part) -> {
               PartitionFolder folder =
@@ -106,7 +108,12 @@ public record RestoredCluster(Simulation source, BackupManifest manifest, Backup
     sim.wallClockJumpMs = BackupChecker.trueTimeOf(manifest.backup()) - sim.now / MS - 5_000;
     sim.backups.await(
         new BackupTask(
-            BackupTask.Kind.RESTORE, "", manifest.backup().clusterId(), manifest.backup().timeMs(), "", ""));
+            BackupTask.Kind.RESTORE,
+            "",
+            manifest.backup().clusterId(),
+            manifest.backup().timeMs(),
+            "",
+            ""));
     if (!sim.invariants.image().backups().pausesSideEffects()) {
       throw new InvariantViolation(
           "27", "side effects run before the operator has finished the restore");

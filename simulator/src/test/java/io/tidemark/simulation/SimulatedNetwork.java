@@ -13,9 +13,9 @@ import java.util.function.Predicate;
  * The network between a simulation's nodes and clients. Messages between two endpoints normally
  * arrive in order after a short random delay, but some are lost, duplicated or overtaken.
  *
- * <p>Faults can block a link in one or both directions ({@link #cut}), or add much more loss and
- * reordering for a while ({@link #storm}). Scenario tests use {@link #hold} and {@link #release} to
- * force a particular order of messages.
+ * <p>Faults can block a link in one or both directions ({@link #disconnect}), or add much more loss
+ * and reordering for a while ({@link #storm}). Scenario tests use {@link #hold} and {@link
+ * #release} to force a particular order of messages.
  */
 public final class SimulatedNetwork {
   private static final double ECHO = 0.5;

@@ -285,7 +285,8 @@ public final class MachineTestKit {
 
   private void requireUnused(String remedy) {
     if (started != null) {
-      throw new IllegalStateException("the state machines of this test kit are already running; " + remedy);
+      throw new IllegalStateException(
+          "the state machines of this test kit are already running; " + remedy);
     }
   }
 

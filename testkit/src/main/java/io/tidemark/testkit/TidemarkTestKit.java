@@ -121,7 +121,8 @@ public final class TidemarkTestKit extends TestCluster {
   @Override
   public TidemarkTestKit start() {
     if (nodes != null) {
-      throw new IllegalStateException("the test kit is already running; close it before the next start");
+      throw new IllegalStateException(
+          "the test kit is already running; close it before the next start");
     }
     directory = new TestDirectory();
     nodes = new InProcessNodes(directory.path(), size, settings, networkFaults, application);

@@ -288,7 +288,8 @@ class SeveralMachinesTest {
     kit.withExternalCalls(ExternalCalls.on(Loan.class, it -> new CompletableFuture<>()));
 
     failureOf(
-        () -> kit.simulate((run, random) -> run.tell(ACCOUNT, "ada", new Borrow())), "never completes");
+        () -> kit.simulate((run, random) -> run.tell(ACCOUNT, "ada", new Borrow())),
+        "never completes");
   }
 
   @Test

@@ -73,7 +73,9 @@ public final class AttackCommand implements Callable<Integer> {
       description = "Connections that leave 2 MiB unfinished (default: ${DEFAULT-VALUE}).")
   private int hoarders = 140;
 
-  @Option(names = "--seed", description = "Seed for the attacker's random choices (default: a new one).")
+  @Option(
+      names = "--seed",
+      description = "Seed for the attacker's random choices (default: a new one).")
   private long seed = System.nanoTime();
 
   @Override

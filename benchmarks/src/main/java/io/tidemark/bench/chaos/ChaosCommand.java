@@ -57,8 +57,9 @@ public final class ChaosCommand implements Callable<Integer> {
   @Option(
       names = "--seed",
       paramLabel = "N",
-      description = "Seed for the random choice of faults (default: another one each time, which is"
-          + " printed).")
+      description =
+          "Seed for the random choice of faults (default: another one each time, which is"
+              + " printed).")
   private long seed = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
 
   @Option(
@@ -81,8 +82,9 @@ public final class ChaosCommand implements Callable<Integer> {
   @Option(
       names = "--max-stall",
       paramLabel = "MS",
-      description = "Also fails when a workload stalls for longer than this while only one node is"
-          + " degraded.")
+      description =
+          "Also fails when a workload stalls for longer than this while only one node is"
+              + " degraded.")
   private int maxStall = Integer.MAX_VALUE;
 
   @Option(
@@ -94,7 +96,8 @@ public final class ChaosCommand implements Callable<Integer> {
   @Option(
       names = "--output",
       paramLabel = "DIR",
-      description = "Directory for the chart and the logs (default: chaos-SEED, beside the nodes' data).")
+      description =
+          "Directory for the chart and the logs (default: chaos-SEED, beside the nodes' data).")
   private Path output;
 
   @Option(

@@ -65,7 +65,8 @@ public final class ClusterOptions {
   @Option(
       names = "--security",
       paramLabel = "MODE",
-      description = "none, secret or tls; the last two with ACLs enabled (default: ${DEFAULT-VALUE}).")
+      description =
+          "none, secret or tls; the last two with ACLs enabled (default: ${DEFAULT-VALUE}).")
   private String security = "none";
 
   @Option(names = "--json", description = "Ends with one line of JSON.")

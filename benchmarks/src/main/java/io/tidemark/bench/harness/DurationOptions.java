@@ -17,8 +17,7 @@ public final class DurationOptions {
       names = "--warmup",
       paramLabel = "S",
       description =
-          "Duration of the JIT warm-up before the measurement (default:"
-              + " ${DEFAULT-VALUE}).")
+          "Duration of the JIT warm-up before the measurement (default:" + " ${DEFAULT-VALUE}).")
   private int warmup;
 
   DurationOptions() {

@@ -51,7 +51,8 @@ public final class RetryingRequestRunner {
           throw new IllegalStateException(what + ": " + failed.cause(), failed.cause());
         }
         if (repeated++ == repeatedBefore) {
-          progress.report("retrying failed requests; the first failure: " + failed.cause().getMessage());
+          progress.report(
+              "retrying failed requests; the first failure: " + failed.cause().getMessage());
         }
         start(call, failed.number(), done, failures);
       }

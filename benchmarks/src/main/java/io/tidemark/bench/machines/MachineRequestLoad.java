@@ -161,6 +161,7 @@ final class MachineRequestLoad {
         .faultIf(lost > 0, lost + " commands were lost")
         .faultIf(duplicates > 0, duplicates + " commands ran twice")
         .faultIf(
-            tally.failed() > 0, tally.failed() + " requests failed; first: " + tally.firstFailure());
+            tally.failed() > 0,
+            tally.failed() + " requests failed; first: " + tally.firstFailure());
   }
 }

@@ -63,7 +63,7 @@ public final class MachinesBenchCommand implements Callable<Integer> {
       paramLabel = "KIND",
       description =
           "The kind of request: commands or queries to counters, puts or gets to the map, or"
- + " orders sent from the nodes"
+              + " orders sent from the nodes"
               + " (default: ${DEFAULT-VALUE}).")
   private String calls = "commands";
 
@@ -82,13 +82,15 @@ public final class MachinesBenchCommand implements Callable<Integer> {
   @Option(
       names = "--rate",
       paramLabel = "N",
-      description = "Maximum number of requests per second, sent in ten bursts (default: no limit).")
+      description =
+          "Maximum number of requests per second, sent in ten bursts (default: no limit).")
   private int rate = Integer.MAX_VALUE;
 
   @Option(
       names = "--partitions",
       paramLabel = "N",
-      description = "Number of partitions of the counters and of the map (default: ${DEFAULT-VALUE}).")
+      description =
+          "Number of partitions of the counters and of the map (default: ${DEFAULT-VALUE}).")
   private int partitions = 3;
 
   @Option(

@@ -33,8 +33,8 @@ import picocli.CommandLine.Option;
     name = "entities",
     description = {
       "Deposits into accounts, which are sharded entities of Akka on the replicated journal. It"
- + " injects node failures, and reports how long the accounts take to fail over."
- + " At the end it reads"
+          + " injects node failures, and reports how long the accounts take to fail over."
+          + " At the end it reads"
           + " each account's events.",
       "overlap: answers of a failed node after others had taken over. lost: deposits that were"
           + " acknowledged and are missing."

@@ -65,21 +65,24 @@ public final class BackupBenchCommand implements Callable<Integer> {
   @Option(
       names = "--backlog",
       paramLabel = "MIB",
-      description = "Total size of the values in each of the two topics (default: ${DEFAULT-VALUE}).")
+      description =
+          "Total size of the values in each of the two topics (default: ${DEFAULT-VALUE}).")
   private int backlog = 1_024;
 
   @Option(
       names = "--paused-partitions",
       paramLabel = "N",
-      description = "Number of partitions that are written to during the backups (default:"
-          + " ${DEFAULT-VALUE}).")
+      description =
+          "Number of partitions that are written to during the backups (default:"
+              + " ${DEFAULT-VALUE}).")
   private int held = 100;
 
   @Option(
       names = "--backups",
       paramLabel = "N",
-      description = "Number of measured backups, which follow as many warm-up backups (default:"
-          + " ${DEFAULT-VALUE}).")
+      description =
+          "Number of measured backups, which follow as many warm-up backups (default:"
+              + " ${DEFAULT-VALUE}).")
   private int backups = 20;
 
   @Override

@@ -56,8 +56,9 @@ public final class CompactionCommand implements Callable<Integer> {
   @Option(
       names = "--keys",
       paramLabel = "N",
-      description = "Number of keys, which must be a multiple of --partitions (default:"
-          + " ${DEFAULT-VALUE}).")
+      description =
+          "Number of keys, which must be a multiple of --partitions (default:"
+              + " ${DEFAULT-VALUE}).")
   private int keys = 100_000;
 
   @Option(
@@ -69,8 +70,9 @@ public final class CompactionCommand implements Callable<Integer> {
   @Option(
       names = "--passes",
       paramLabel = "N",
-      description = "Number of compaction passes during which latency is measured (default:"
-          + " ${DEFAULT-VALUE}).")
+      description =
+          "Number of compaction passes during which latency is measured (default:"
+              + " ${DEFAULT-VALUE}).")
   private int passes = 5;
 
   @Override

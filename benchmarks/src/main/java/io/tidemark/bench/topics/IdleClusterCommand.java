@@ -46,7 +46,8 @@ public final class IdleClusterCommand implements Callable<Integer> {
   @Option(
       names = "--partitions",
       paramLabel = "N",
-      description = "Number of partitions, each with a replica on every node (default: ${DEFAULT-VALUE}).")
+      description =
+          "Number of partitions, each with a replica on every node (default: ${DEFAULT-VALUE}).")
   private int partitions = 100;
 
   @Option(

@@ -49,10 +49,14 @@ public final class RemotingCommand implements Callable<Integer> {
       tidemark { controller.voters = ["%s"], broker.id = %s, storage.directory = %s }
       """;
 
-  @Option(names = "--warmup", description = "Seconds of warm-up for each cluster (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--warmup",
+      description = "Seconds of warm-up for each cluster (default: ${DEFAULT-VALUE}).")
   private int warmup = 30;
 
-  @Option(names = "--seconds", description = "Duration of each measurement (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--seconds",
+      description = "Duration of each measurement (default: ${DEFAULT-VALUE}).")
   private int seconds = 6;
 
   private record Result(double roundTrips, int threads) {}

@@ -38,8 +38,9 @@ public final class LoadOptions {
   @Option(
       names = "--partitions",
       paramLabel = "N",
-      description = "Number of partitions, written to round-robin, with three replicas each (default:"
-          + " ${DEFAULT-VALUE}).")
+      description =
+          "Number of partitions, written to round-robin, with three replicas each (default:"
+              + " ${DEFAULT-VALUE}).")
   private int partitions;
 
   @Option(names = "--acks", description = "all, leader or none (default: ${DEFAULT-VALUE}).")

@@ -198,7 +198,8 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
         selector.completedSends().forEach(sent -> written(sent.destinationId()));
         selector.completedReceives().forEach(this::received);
       } catch (IOException | RuntimeException | OutOfMemoryError | StackOverflowError e) {
-        warnings.warn(() -> "The port for Kafka's clients keeps running after an unexpected error: " + e);
+        warnings.warn(
+            () -> "The port for Kafka's clients keeps running after an unexpected error: " + e);
       }
     }
     selector.close();

@@ -19,8 +19,10 @@ import scala.Option;
  * Verifies during a journal migration that an entity has the same events, snapshot and durable
  * state in the source and the target.
  *
- * <p>Where it can, the migration reads tables and topics directly. Comparing the journals only in that same way would not reveal data that this direct access overlooks. This class therefore also loads the entity through each journal's own
- * Akka Persistence plugins, as a real recovery would, and compares counts and checksums.
+ * <p>Where it can, the migration reads tables and topics directly. Comparing the journals only in
+ * that same way would not reveal data that this direct access overlooks. This class therefore also
+ * loads the entity through each journal's own Akka Persistence plugins, as a real recovery would,
+ * and compares counts and checksums.
  */
 record RecoveryVerifier(
     StoredJournal source,
@@ -38,7 +40,10 @@ record RecoveryVerifier(
     static final Proven NOTHING = new Proven(0, 0, 0, 0);
   }
 
-  /** Verifies an entity's events up to the fingerprint's highest sequence number, skipping those that were verified earlier and have not changed. */
+  /**
+   * Verifies an entity's events up to the fingerprint's highest sequence number, skipping those
+   * that were verified earlier and have not changed.
+   */
   Proven events(String id, EntityFingerprint version, Proven earlier) {
     long to = version.highest();
     long deletedTo = source.deletedTo(id, to);
@@ -79,7 +84,8 @@ record RecoveryVerifier(
         last = event.number();
         count++;
         if (other == null || !comparison.isSameEvent(event, other)) {
-          throw MigrationErrors.ofEntity(id, "the target has another event at sequence number " + last);
+          throw MigrationErrors.ofEntity(
+              id, "the target has another event at sequence number " + last);
         }
         require(
             id,
@@ -88,7 +94,8 @@ record RecoveryVerifier(
             comparison.tagsOf(other));
       }
       if (found.next() != null) {
-        throw MigrationErrors.ofEntity(id, "the target has more events after sequence number " + last);
+        throw MigrationErrors.ofEntity(
+            id, "the target has more events after sequence number " + last);
       }
     }
     return new Proven(0, last, count, 0);

@@ -142,7 +142,8 @@ class BrokerCoreTest {
 
     give(new BrokerInput.DiskChecked(6_050 * MS, false, 1 << 30));
 
-    assertThat(effects.toString()).contains("hangs: a write or flush has not completed for 5000 ms");
+    assertThat(effects.toString())
+        .contains("hangs: a write or flush has not completed for 5000 ms");
   }
 
   @Test

@@ -64,8 +64,9 @@ final class NodeCommand implements Callable<Integer> {
 
   @Option(
       names = "--dir",
-      description = "The node's storage directory, which is created if it is missing. Required with"
-          + " storage.")
+      description =
+          "The node's storage directory, which is created if it is missing. Required with"
+              + " storage.")
   private Path dir;
 
   @Option(names = "--no-storage", description = "The node gets no replicas and no vote.")
@@ -87,7 +88,9 @@ final class NodeCommand implements Callable<Integer> {
       description = "host:port of the nodes that form the cluster.")
   private List<String> seeds;
 
-  @Option(names = "--rack", description = "The node's rack or availability zone, used to spread replicas.")
+  @Option(
+      names = "--rack",
+      description = "The node's rack or availability zone, used to spread replicas.")
   private String rack = "";
 
   @Option(names = "--client-port", description = "The port for clients (default: a free one).")

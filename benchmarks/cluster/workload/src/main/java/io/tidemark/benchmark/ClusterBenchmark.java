@@ -34,8 +34,9 @@ import picocli.CommandLine.ParseResult;
 @Command(
     name = "cluster",
     mixinStandardHelpOptions = true,
-    description = "Measures clusters of three nodes on the loopback address, alternating between the"
-        + " systems.")
+    description =
+        "Measures clusters of three nodes on the loopback address, alternating between the"
+            + " systems.")
 public final class ClusterBenchmark implements Callable<Integer> {
   private static final String TIDEMARK = "tidemark";
   private static final String COMMITTABLE = "tidemark-committable";
@@ -47,7 +48,9 @@ public final class ClusterBenchmark implements Callable<Integer> {
 
   @Mixin private Plan plan;
 
-  @Option(names = "--runs", description = "Number of runs of each system; default: ${DEFAULT-VALUE}")
+  @Option(
+      names = "--runs",
+      description = "Number of runs of each system; default: ${DEFAULT-VALUE}")
   private int runs = 5;
 
   @Option(

@@ -31,8 +31,8 @@ import java.util.function.Function;
 import scala.Option;
 
 /**
- * Prevents nodes of different Tidemark clusters, such as production and staging, from
- * joining the same Akka cluster.
+ * Prevents nodes of different Tidemark clusters, such as production and staging, from joining the
+ * same Akka cluster.
  *
  * <p>Akka's own join check compares only configuration. This class therefore replaces the mailbox
  * of Akka's cluster daemon, and delays each join request until both nodes have accepted each

@@ -73,8 +73,8 @@ import org.slf4j.Logger;
 
 /**
  * The Akka extension that starts a Tidemark node in an actor system. It validates the settings,
- * opens the storage and the ports, starts the broker and the actor that replicates the controller quorum's metadata, and
- * passes new metadata to the parts that depend on it.
+ * opens the storage and the ports, starts the broker and the actor that replicates the controller
+ * quorum's metadata, and passes new metadata to the parts that depend on it.
  *
  * <p>Applications use it through {@code Tidemark}, while Tidemark's own modules use it directly.
  */
@@ -326,7 +326,10 @@ public final class Node implements Extension {
     return !others.isEmpty() && others.stream().noneMatch(settings.voters()::contains);
   }
 
-  /** Returns how many voters are unfenced and still have the storage directory with which they became voters. */
+  /**
+   * Returns how many voters are unfenced and still have the storage directory with which they
+   * became voters.
+   */
   public long availableVoters() {
     return metadataCache.availableVoters();
   }

@@ -38,7 +38,8 @@ public final class ReaderRestarter {
    * Returns a source that restarts indefinitely. The cluster's status shows a failure for a minute,
    * or until the stream is stopped on this node.
    */
-  public static <T> Source<T, NotUsed> restartWithBackoff(String what, Supplier<Source<T, ?>> source) {
+  public static <T> Source<T, NotUsed> restartWithBackoff(
+      String what, Supplier<Source<T, ?>> source) {
     return Source.<T, NotUsed>fromMaterializer(
             (materializer, attributes) -> {
               BackgroundFailures failures = BackgroundFailures.get(materializer.system());

@@ -32,9 +32,10 @@ import java.util.function.Predicate;
  * own revocation shuts down.
  *
  * <p>Invariant: a member is removed only when its lease has ended permanently, or when it never had
- * one, so its entities have stopped before they start elsewhere. There are two exceptions: while the quorum is unavailable, the larger side of a network partition may remove the smaller side ({@link KeepMajorityFallback}),
- * and the application's downing provider decides while some members lack fast failover (see {@link
- * DowningRuleSelector}).
+ * one, so its entities have stopped before they start elsewhere. There are two exceptions: while
+ * the quorum is unavailable, the larger side of a network partition may remove the smaller side
+ * ({@link KeepMajorityFallback}), and the application's downing provider decides while some members
+ * lack fast failover (see {@link DowningRuleSelector}).
  */
 public class FailoverCore {
   private static final long REVOKE_AGAIN_NANOS = 200_000_000;
@@ -121,7 +122,8 @@ public class FailoverCore {
     }
     registered = self == null ? null : self.incarnation();
     return self != null && self.revoked()
-        ? shutDown("its lease was revoked, because its heartbeats stopped or another node cannot reach it")
+        ? shutDown(
+            "its lease was revoked, because its heartbeats stopped or another node cannot reach it")
         : List.of();
   }
 
@@ -224,7 +226,10 @@ public class FailoverCore {
   private void takeOver(ClusterMembershipView cluster, long now, List<FailoverEffect> effects) {
     for (OtherMember member : cluster.others()) {
       if (fallback.removes(member)) {
-        down(member, "it is unreachable, and without a controller quorum the majority of the members decides", effects);
+        down(
+            member,
+            "it is unreachable, and without a controller quorum the majority of the members decides",
+            effects);
       } else if (!fallback.protects(member)) {
         downOrRevoke(member, cluster, now, effects);
       }

@@ -15,9 +15,9 @@ import java.util.stream.IntStream;
 /**
  * Keeps log compaction from removing events that a transactional outbox has not published yet.
  *
- * <p>Each partition of the topic from which the outbox reads stores a <em>compaction limit</em> for the outbox, which
- * is an offset that compaction must not pass. This class sets the limits and advances them, at most
- * once per second, as the outbox commits its progress.
+ * <p>Each partition of the topic from which the outbox reads stores a <em>compaction limit</em> for
+ * the outbox, which is an offset that compaction must not pass. This class sets the limits and
+ * advances them, at most once per second, as the outbox commits its progress.
  */
 public record CompactionLimitUpdater(OutboxLog log) {
   private static final int MAX_HELD_OTHER_RECORDS = 1_000;

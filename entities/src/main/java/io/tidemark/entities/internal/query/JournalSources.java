@@ -179,7 +179,10 @@ public final class JournalSources {
                     }));
   }
 
-  /** Follows the entity's records that are newer than {@code head}, and fails if the entity is purged. */
+  /**
+   * Follows the entity's records that are newer than {@code head}, and fails if the entity is
+   * purged.
+   */
   private Source<ScannedRecord, NotUsed> after(LogPosition end, StreamId id, StreamHead head) {
     Function<ScanResult, CompletionStage<ScannedRecord>> unlessPurged =
         found -> {

@@ -158,7 +158,8 @@ final class MachineOutboxCompactionLimits {
     }
     if (newest.size() >= MAX_OUTBOXES && !newest.containsKey(key)) {
       throw new MachineFailure(
-          ErrorCode.INVALID_REQUEST, "a machine type can have at most %s outboxes; remove one".formatted(MAX_OUTBOXES));
+          ErrorCode.INVALID_REQUEST,
+          "a machine type can have at most %s outboxes; remove one".formatted(MAX_OUTBOXES));
     }
     newest.compute(key, (it, old) -> limit);
     log.append(key.duplicate(), limit == null ? null : limit.value(), List.of(), null);

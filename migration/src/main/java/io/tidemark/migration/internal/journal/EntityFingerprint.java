@@ -12,9 +12,11 @@ import java.util.Optional;
  * @param highest the highest sequence number
  * @param events the number of undeleted events, or {@link #UNKNOWN}
  * @param hash a hash of other signs of change, such as the database's row versions
- * @param snapshotAndStateHash a hash of the sequence numbers and timestamps of the latest snapshot and the durable
- *     state. A snapshot could be saved after the fingerprint was taken, be copied, and then be deleted from the source, so that the next fingerprint shows no change. The migration detects this by comparing what it has read with this hash. It is {@link #UNKNOWN} for journals in which
- *     every deletion yields a new fingerprint
+ * @param snapshotAndStateHash a hash of the sequence numbers and timestamps of the latest snapshot
+ *     and the durable state. A snapshot could be saved after the fingerprint was taken, be copied,
+ *     and then be deleted from the source, so that the next fingerprint shows no change. The
+ *     migration detects this by comparing what it has read with this hash. It is {@link #UNKNOWN}
+ *     for journals in which every deletion yields a new fingerprint
  */
 public record EntityFingerprint(long highest, long events, long hash, long snapshotAndStateHash) {
   public static final long UNKNOWN = -1;
@@ -22,7 +24,8 @@ public record EntityFingerprint(long highest, long events, long hash, long snaps
 
   /** Adds a snapshot or a state. */
   public EntityFingerprint with(long number, long timestamp) {
-    return new EntityFingerprint(highest, events, hash, snapshotAndStateHash + mix(mix(number) + timestamp));
+    return new EntityFingerprint(
+        highest, events, hash, snapshotAndStateHash + mix(mix(number) + timestamp));
   }
 
   /** Adds a hash of the versions of rows. */
@@ -38,7 +41,11 @@ public record EntityFingerprint(long highest, long events, long hash, long snaps
     EntityFingerprint found =
         snapshot.map(it -> NONE.with(it.sequenceNr(), it.timestamp())).orElse(NONE);
     return snapshotAndStateHash == UNKNOWN
-        || snapshotAndStateHash == state.map(it -> found.with(it.revision(), it.timestamp())).orElse(found).snapshotAndStateHash;
+        || snapshotAndStateHash
+            == state
+                .map(it -> found.with(it.revision(), it.timestamp()))
+                .orElse(found)
+                .snapshotAndStateHash;
   }
 
   public static long mix(long value) {

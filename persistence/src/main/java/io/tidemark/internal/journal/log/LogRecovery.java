@@ -42,7 +42,11 @@ public final class LogRecovery {
    * @param scanned number of bytes that were read and checked
    */
   record Recovered(
-      List<Segment> segments, LogCheckpoint checkpoint, long highest, long truncatedBytes, long scanned) {}
+      List<Segment> segments,
+      LogCheckpoint checkpoint,
+      long highest,
+      long truncatedBytes,
+      long scanned) {}
 
   private final String persistenceId;
   private final Path folder;
@@ -220,7 +224,8 @@ public final class LogRecovery {
   }
 
   private boolean isCompleteBefore(SegmentHeader header) {
-    return Math.max(header.durableSequenceNr(), checkpoint.checked()) >= header.previousSequenceNr();
+    return Math.max(header.durableSequenceNr(), checkpoint.checked())
+        >= header.previousSequenceNr();
   }
 
   private void scan(int first) throws IOException {

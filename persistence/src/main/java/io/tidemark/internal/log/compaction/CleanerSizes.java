@@ -6,8 +6,8 @@ package io.tidemark.internal.log.compaction;
  * limits with few records.
  *
  * @param map memory for keys. If they do not fit, the pass reads the log several times
- * @param replacedRecords memory for the bit set of superseded records. If it is used up, the remaining
- *     records are left for the next pass
+ * @param replacedRecords memory for the bit set of superseded records. If it is used up, the
+ *     remaining records are left for the next pass
  * @param read size of one read, which is one step of the pass. From 512 KiB on, each buffer can
  *     start a cycle of the G1 collector
  * @param event the size of the compacted batches in one journal event. Producers' appends may have
@@ -24,7 +24,11 @@ public record CleanerSizes(int map, int replacedRecords, int read, int event, in
   /** These sizes, or a smaller map and fewer marks. */
   public CleanerSizes within(long memory) {
     return new CleanerSizes(
-        (int) Math.min(map, memory / 3 * 2), (int) Math.min(replacedRecords, memory / 6), read, event, batch);
+        (int) Math.min(map, memory / 3 * 2),
+        (int) Math.min(replacedRecords, memory / 6),
+        read,
+        event,
+        batch);
   }
 
   /** A fetch of one record reads its whole event, which should be a small share of the log. */

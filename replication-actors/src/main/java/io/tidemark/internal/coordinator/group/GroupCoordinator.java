@@ -152,7 +152,9 @@ public final class GroupCoordinator
     for (String id : groups.ids()) {
       Group group = groups.get(id);
       List<Group.Member> gone =
-          group.members.values().stream().filter(it -> it.isNative() && node.isTagOf(it.id)).toList();
+          group.members.values().stream()
+              .filter(it -> it.isNative() && node.isTagOf(it.id))
+              .toList();
       if (!gone.isEmpty()) {
         groups.remove(group, gone);
       }

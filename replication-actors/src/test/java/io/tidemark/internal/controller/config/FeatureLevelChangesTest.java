@@ -101,7 +101,9 @@ class FeatureLevelChangesTest {
         new ControllerInput.Decide(
             -7,
             changes -> {
-              changes.add(new MetadataRecord.SettingsChanged(new SettingsOwner(SettingsOwner.Kind.QUOTA, ""), Map.of()));
+              changes.add(
+                  new MetadataRecord.SettingsChanged(
+                      new SettingsOwner(SettingsOwner.Kind.QUOTA, ""), Map.of()));
               return new ControllerResponse.Done(ErrorCode.NONE);
             }));
 

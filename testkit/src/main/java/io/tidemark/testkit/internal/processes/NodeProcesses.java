@@ -200,7 +200,8 @@ public final class NodeProcesses implements AutoCloseable {
   /** Starts a node by running the main class with the given arguments. */
   public synchronized void start(int id, List<String> mainArguments) throws IOException {
     if (closed) {
-      throw new IllegalStateException("node " + id + " cannot start, because the cluster has been closed");
+      throw new IllegalStateException(
+          "node " + id + " cannot start, because the cluster has been closed");
     }
 
     Files.createDirectories(directoryOf(id));

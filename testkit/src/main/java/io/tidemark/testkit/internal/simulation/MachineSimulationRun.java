@@ -120,7 +120,8 @@ final class MachineSimulationRun<S> {
   }
 
   private void awaitReplies() {
-    time.runUntil("all requests have completed", () -> callers.stream().allMatch(it -> it.waiting() == 0));
+    time.runUntil(
+        "all requests have completed", () -> callers.stream().allMatch(it -> it.waiting() == 0));
   }
 
   private void send() {

@@ -231,7 +231,8 @@ public final class ModelApplication {
   private void runUntilIdle() {
     stubs.collect();
     leaders().forEach(ModelNode::tickNow);
-    time.runUntil("the state machines stop sending messages and making external calls", this::isIdle);
+    time.runUntil(
+        "the state machines stop sending messages and making external calls", this::isIdle);
     if (any(it -> it.messages().parked() > 0 || it.parked() > it.calls().pending())
         || parkedWork().anyMatch(it -> !it.isExternalCall())) {
       throw new AssertionError("Work is parked. " + parked());

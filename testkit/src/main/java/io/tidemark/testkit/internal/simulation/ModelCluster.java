@@ -136,7 +136,11 @@ public final class ModelCluster {
       }
       case 2 -> {
         node.isCutOff = true;
-        fail(node, "is isolated by a network partition", "is connected again", () -> node.isCutOff = false);
+        fail(
+            node,
+            "is isolated by a network partition",
+            "is connected again",
+            () -> node.isCutOff = false);
       }
       case 3 -> elect();
       default -> {

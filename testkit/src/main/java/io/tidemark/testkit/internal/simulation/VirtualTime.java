@@ -106,7 +106,9 @@ public final class VirtualTime {
       if (spent > 60_000 * MS) {
         fail("Timed out after a minute of virtual time, waiting until: " + what, null);
       } else if (count > MAX_EVENTS) {
-        fail("Gave up after %s simulation steps, waiting until: %s".formatted(MAX_EVENTS, what), null);
+        fail(
+            "Gave up after %s simulation steps, waiting until: %s".formatted(MAX_EVENTS, what),
+            null);
       }
     }
     requireNoFailure();

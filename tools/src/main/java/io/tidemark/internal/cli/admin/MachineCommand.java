@@ -157,7 +157,8 @@ public final class MachineCommand implements Callable<Integer> {
     require(
         forOne + forType <= 1 && !(retryAll && discardAll),
         "These options cannot be combined; choose one action");
-    require(forOne == 0 || !id.isEmpty(), "--retry, --discard and --send need the state machine's ID");
+    require(
+        forOne == 0 || !id.isEmpty(), "--retry, --discard and --send need the state machine's ID");
     require(
         forType == 0 || id.isEmpty(),
         "--cause, --list, --describe and --discard-messages-to concern the whole type; give no ID");

@@ -349,9 +349,15 @@ public final class JournalState implements ReplicatedState {
       write(name, keyOf(name), null, List.of(), new StreamHead(SetCompactionLimit.RELEASE, -1));
     } else if (limitCommand.offset() > currentLimit) {
       List<Header> link = List.of(new StreamLinkHeader(-1, limitCommand.offset()).header());
-      write(name, keyOf(name), ByteBuffer.allocate(0), link, new StreamHead(limitCommand.offset(), -1));
+      write(
+          name,
+          keyOf(name),
+          ByteBuffer.allocate(0),
+          link,
+          new StreamHead(limitCommand.offset(), -1));
     }
-    return new Result(true, new StreamHead(Math.max(currentLimit, limitCommand.offset()), -1)).encode();
+    return new Result(true, new StreamHead(Math.max(currentLimit, limitCommand.offset()), -1))
+        .encode();
   }
 
   private static ByteBuffer keyOf(String name) {

@@ -107,7 +107,9 @@ final class ScanExecutor {
     try {
       scan = ScanRequest.decode(query);
     } catch (IllegalArgumentException e) {
-      answer.accept(JournalCommand.Result.failure(ErrorCode.INVALID_REQUEST, "the scan request is malformed"));
+      answer.accept(
+          JournalCommand.Result.failure(
+              ErrorCode.INVALID_REQUEST, "the scan request is malformed"));
       return;
     }
     LogPosition from = scan.from();

@@ -139,7 +139,8 @@ public final class ObjectFormat implements JsonFormat {
       throw CodecException.inField(
           type,
           name,
-          "the schema change's value %s is not of type %s".formatted(value, declared.getSimpleName()));
+          "the schema change's value %s is not of type %s"
+              .formatted(value, declared.getSimpleName()));
     }
   }
 

@@ -49,7 +49,8 @@ public record ExternalCallProgress(
         id.toString(),
         failedAttempts(),
         hasFailed() ? lastFailure.exceptionClass() : "",
-        "an operator discarded the external call" + (hasFailed() ? " after " + lastFailure.message() : ""));
+        "an operator discarded the external call"
+            + (hasFailed() ? " after " + lastFailure.message() : ""));
   }
 
   public void writeTo(FieldWriter out) {

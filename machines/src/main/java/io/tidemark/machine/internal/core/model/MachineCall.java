@@ -71,7 +71,8 @@ public record MachineCall(MachineOperation operation, String id, String key, Pay
     String key = in.text();
     Payload message = Payload.read(in);
     if (ResultCommand.isOne(message)) {
-      throw new IllegalArgumentException("a client cannot send the result of a message or an external call");
+      throw new IllegalArgumentException(
+          "a client cannot send the result of a message or an external call");
     }
     return new MachineCall(
         operation, id, key.isEmpty() ? key : checked("idempotency key", key), message);

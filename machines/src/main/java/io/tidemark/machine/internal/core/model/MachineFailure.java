@@ -23,7 +23,10 @@ public final class MachineFailure extends RuntimeException {
   }
 
   public MachineFailure(
-      ErrorCode error, String reason, RequiredCapability requiredCapability, List<SerializedThrowable> thrown) {
+      ErrorCode error,
+      String reason,
+      RequiredCapability requiredCapability,
+      List<SerializedThrowable> thrown) {
     super(reason, null, false, false);
     this.error = error;
     this.requiredCapability = requiredCapability;

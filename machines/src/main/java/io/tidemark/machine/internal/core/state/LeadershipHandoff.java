@@ -113,7 +113,9 @@ public final class LeadershipHandoff {
    */
   public boolean holds(MachineCall call) {
     return !polls.isEmpty()
-        && polls.any((capability, poll) -> capability.concerns(call) && !isMet(capability) && isWorthWaiting(poll));
+        && polls.any(
+            (capability, poll) ->
+                capability.concerns(call) && !isMet(capability) && isWorthWaiting(poll));
   }
 
   private boolean isWorthWaiting(PeerCapabilityPoller.Poll poll) {
@@ -124,7 +126,8 @@ public final class LeadershipHandoff {
 
   /** A result becomes readable when the type that has replied starts on this node. */
   private boolean isMet(RequiredCapability capability) {
-    return capability.equals(EmptyStateHistory.ANY_NEW) || capability instanceof RequiredCapability.Call
+    return capability.equals(EmptyStateHistory.ANY_NEW)
+            || capability instanceof RequiredCapability.Call
         ? has(capability)
         : capability instanceof RequiredCapability.State it && !problems.hasFault(it.id());
   }
@@ -191,7 +194,10 @@ public final class LeadershipHandoff {
       return;
     }
     boolean has = has(capability);
-    if (has && leads() && capability instanceof RequiredCapability.State state && state.hasDiverged()) {
+    if (has
+        && leads()
+        && capability instanceof RequiredCapability.State state
+        && state.hasDiverged()) {
       repair.accept(state.id());
     } else if (!has && byLeader && !leads()) {
       // Start a poll here too, or leadership might move to this equally incapable replica first.

@@ -230,7 +230,8 @@ public final class MachineTimers {
     if (!memory.hasRoom((long) TIMER_BYTES * more)) {
       throw new MachineFailure(
           ErrorCode.MEMORY_FULL,
-          "its partition has %s timers and external calls, and %s".formatted(size(), memory.refusal()));
+          "its partition has %s timers and external calls, and %s"
+              .formatted(size(), memory.refusal()));
     }
   }
 

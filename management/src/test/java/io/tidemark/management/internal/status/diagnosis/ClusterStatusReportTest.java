@@ -373,7 +373,8 @@ class ClusterStatusReportTest {
         List.of(new MachineSummary("show", 7, 5, 2, 0, 0, 1, 1, 3, 3)), status().machines());
 
     runs(3, false, 0, 0, 1);
-    assertOnly(Kind.MACHINE_FAILED, "1 state machine of type 'show'. State machine 'hamlet': no handler");
+    assertOnly(
+        Kind.MACHINE_FAILED, "1 state machine of type 'show'. State machine 'hamlet': no handler");
     assertThat(status().withoutData().toString()).doesNotMatch("(?s).*(hamlet|no handler).*");
     assertEquals(2, status().machines().get(0).loaded());
     runs(3, false, 0, 1, 0);
