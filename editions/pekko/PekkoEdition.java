@@ -99,7 +99,8 @@ public final class PekkoEdition {
           new Rule("\\b([Aa])n (?=Akka|Pekko)", "$1 "),
           new Rule("AKKA", "PEKKO"),
           new Rule("Akka", "Pekko"),
-          new Rule("(?<!tidemark-from-)akka(?!#)", "pekko"));
+          // The file for migrations and the first decision record keep their names.
+          new Rule("(?<!tidemark-from-|0001-)akka(?!#)", "pekko"));
 
   private static final List<Rule> RULES_OF_PEKKO_2 =
       List.of(

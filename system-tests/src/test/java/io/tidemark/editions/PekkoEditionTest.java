@@ -33,6 +33,12 @@ class PekkoEditionTest {
     List<String> translated = Files.readAllLines(target.resolve(serializer));
     assertEquals(lines.size(), translated.size(), "lines in " + serializer);
     assertTrue(translated.contains("import org.apache.pekko.actor.typed.ActorSystem;"));
+
+    String keptRecord = "0001-akka-2.8.5.md";
+    assertTrue(Files.exists(target.resolve("docs/adr/" + keptRecord)));
+    assertTrue(
+        Files.readString(target.resolve("docs/adr/README.md")).contains(keptRecord),
+        "the index must link to " + keptRecord);
   }
 
   @Test
