@@ -27,7 +27,7 @@ public final class HostSettingsCheck {
   private static final long OTHER_DIRECT_BYTES = 3 << 20;
 
   /** The releases that either edition is tested with. Their numbers do not overlap. */
-  private static final String TESTED_VERSIONS = "2\\.8\\.5|1\\..*|2\\.0\\..*";
+  private static final String TESTED_VERSIONS = "2\\.8\\.5|2\\.6\\.21|1\\..*|2\\.0\\..*";
 
   private HostSettingsCheck() {}
 

@@ -45,6 +45,12 @@ class HostSettingsCheckTest {
         .hasMessageContaining(remedy);
   }
 
+  @ParameterizedTest
+  @CsvSource({"2.8.5", "2.6.21", "1.7.0", "1.0.3"})
+  void a_tested_version_causes_no_warning(String version) {
+    assertThat(HostSettingsCheck.warnings(included("akka.version = " + version))).isEmpty();
+  }
+
   @Test
   void an_application_with_large_messages_is_warned_until_it_chooses_their_size() {
     String own =
