@@ -17,7 +17,7 @@ import java.time.Duration;
  * that record. {@link CommitterSettings#withGapsAllowed} disables this check.
  *
  * <p>A batch is due after {@code max-batch} offsets or {@code max-interval}. It keeps growing while
- * it waits for the previous commit and for a short pause between commits.
+ * it waits for the previous commit and for a pause of 20 ms between commits.
  *
  * <p>Invariant: a batch never exceeds {@link #MAX_GROWTH} times {@code max-batch} offsets. A batch
  * of that size skips the pause, so the pause does not limit throughput.

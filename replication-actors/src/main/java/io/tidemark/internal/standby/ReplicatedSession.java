@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The stored replies of one client's session with a state machine or journal partition. They let
+ * The stored replies of one client's session with a partition of a state machine type or the replicated journal. They let
  * any leader answer a retried command without running it again (rules M5 and M7 in
  * docs/internals/protocol.md). This class is immutable.
  *

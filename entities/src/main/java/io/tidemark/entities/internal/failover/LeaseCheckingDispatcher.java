@@ -20,8 +20,7 @@ import scala.concurrent.duration.Duration;
  * not. Until the first entity or child of an entity with such a mailbox starts, this class behaves
  * like Akka's dispatcher.
  *
- * <p>From then on, each task handles only one message, and first suspends those actors if the lease
- * has expired. Akka handles a suspension before any ordinary message. A timer could not achieve
+ * <p>From then on, an actor handles only one message each time that it is scheduled. Before each such run, the dispatcher suspends those entities and children if the lease has expired. Akka handles a suspension before any ordinary message. A timer could not achieve
  * this, because after a pause of the process the entities may wake up before the timer does.
  */
 final class LeaseCheckingDispatcher extends Dispatcher implements CustomMailboxGuard.ChecksLease {

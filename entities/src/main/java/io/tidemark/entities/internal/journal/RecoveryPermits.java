@@ -25,7 +25,7 @@ import java.util.function.IntSupplier;
  * when replays are long or the disk is slow.
  *
  * <p>Invariant: at most {@code max-concurrent-recoveries} recoveries read records, unless one has
- * waited 20 s to get its permit back. At most ten times as many are in progress. Recoveries that wait for an unavailable partition do not count towards these limits.
+ * waited 20 s to get its permit back. At most ten times as many are in progress, including those that have given up their permit. Recoveries that wait for an unavailable partition do not count towards these limits.
  */
 final class RecoveryPermits<A> {
   private static final int MAX_EXTRA_PER_PERMIT = 9;

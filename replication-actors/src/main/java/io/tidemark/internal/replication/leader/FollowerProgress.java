@@ -6,7 +6,7 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import java.util.UUID;
 
 /**
- * What a leader has learned from one follower's fetches in the current epoch: how far the
+ * What a leader has learned from one follower's fetches in the current leader epoch: how far the
  * follower's log reaches, and when it last fetched and was last caught up. The leader computes the
  * high watermark from these offsets, and detects lagging followers from these times.
  *

@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
  * Implements {@code tidemark demo}, which starts a local cluster, kills a node while writing
  * records, and checks that no acknowledged record is lost. This class validates the options, and
  * then runs that scenario ({@link DemoRun}), a demonstration of log truncation for {@code
- * --diverge} ({@link DivergenceDemo}), or a benchmark for {@code --entities}.
+ * --diverge} ({@link DivergenceDemo}), or a benchmark of entity failover for {@code --entities}.
  */
 @Command(
     name = "demo",

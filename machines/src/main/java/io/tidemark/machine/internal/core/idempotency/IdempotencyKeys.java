@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Ensures that a command with an idempotency key runs only once within the retention period, even
+ * Ensures that a command with an idempotency key runs only once within the time set by {@code MachineType.withIdempotencyRetention}, even
  * if the client restarts or the partition fails over. A repeated command gets the original reply
  * (M7), and a different command with the same key is rejected (M20).
  *
