@@ -277,7 +277,8 @@ class MigrationsTest {
 
     assertRefused(
         () -> Release.withState(0L, two.addField(Sum.class, "typo", 0L)), "'typo' of Sum");
-    assertRefused(() -> Release.withState(0L, two.addField(Sum.class, "value", 0)), "is no long");
+    assertRefused(
+        () -> Release.withState(0L, two.addField(Sum.class, "value", 0)), "is not of type long");
     assertRefused(
         () -> Release.withState(0L, two.removeField(Sum.class, "value", long.class, 0L)), "twice");
     assertRefused(() -> Release.withState(0L, two.renameField(Tier.class, "A", "B")), "constants");
