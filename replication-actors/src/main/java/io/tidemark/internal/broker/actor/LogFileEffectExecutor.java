@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.slf4j.Logger;
 
@@ -37,7 +37,7 @@ final class LogFileEffectExecutor {
   private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.BROKER);
 
   /** Further requests for ranges are dropped; their senders ask another broker, or again. */
-  private static final int MAX_SUPPLIES = 16;
+  static final int MAX_SUPPLIES = 16;
 
   private final int self;
   private final LogFileOperations disk;
@@ -45,7 +45,9 @@ final class LogFileEffectExecutor {
   private final ActorContext<BrokerMessage> context;
   private final Function<PartitionId, String> names;
   private final BrokerActorLookup brokers;
-  private final Semaphore supplies = new Semaphore(MAX_SUPPLIES);
+
+  /** The ranges being read for other brokers. Only the actor adds to this set. */
+  private final Set<BrokerEffect.SupplyRange> supplies = ConcurrentHashMap.newKeySet();
 
   /** Effects that the core repeats until they are done. */
   private final Set<BrokerEffect> inProgress = new HashSet<>();
@@ -118,7 +120,8 @@ final class LogFileEffectExecutor {
   }
 
   private void supply(BrokerEffect.SupplyRange supply) {
-    if (!supplies.tryAcquire()) {
+    // A retry needs no read of its own, because its sender accepts the answer to the first request.
+    if (supplies.size() >= MAX_SUPPLIES || !supplies.add(supply)) {
       return;
     }
     PartitionId partition = supply.partition();
@@ -126,7 +129,7 @@ final class LogFileEffectExecutor {
     disk.supply(partition, supply.range(), supply.maxBytes())
         .whenComplete(
             (batches, failure) -> {
-              supplies.release();
+              supplies.remove(supply);
               if (failure == null) {
                 brokers.tell(
                     supply.to().address(),
