@@ -119,23 +119,26 @@ public final class BudgetCommand implements Callable<Integer> {
       bench.progress().report("idle for " + idleSeconds + " s");
       Reading idle = meter.measure(() -> rest(bench, idleSeconds));
       for (CostMetric count : CostMetric.USUAL) {
-        add(figures, IDLE, count, 60 * idle.perSecond(count));
+        add(budget, figures, IDLE, count, 60 * idle.perSecond(count));
       }
     }
     // This comes last, because its data and restarts would change the other counts.
     if (names.contains(SIZE)) {
-      compareSizes(new StoredSizeCosts(bench, meter), figures);
+      StoredSizeCosts costs = new StoredSizeCosts(bench, meter);
+      compareSizes(budget, costs.measureAt(1), costs.measureAt(4), figures);
     }
     return figures;
   }
 
-  private void compareSizes(StoredSizeCosts costs, RunResults figures) throws Exception {
-    Map<StoredSizeCosts.Cost, Double> small = costs.measureAt(1);
-    Map<StoredSizeCosts.Cost, Double> large = costs.measureAt(4);
+  static void compareSizes(
+      CostBudget budget,
+      Map<StoredSizeCosts.Cost, Double> small,
+      Map<StoredSizeCosts.Cost, Double> large,
+      RunResults figures) {
     small.forEach(
         (cost, value) -> {
-          add(figures, cost.work(), cost.metric(), value);
-          add(figures, cost.work() + "Growth", cost.metric(), large.get(cost) - value);
+          add(budget, figures, cost.work(), cost.metric(), value);
+          add(budget, figures, cost.work() + "Growth", cost.metric(), large.get(cost) - value);
         });
   }
 
@@ -154,7 +157,7 @@ public final class BudgetCommand implements Callable<Integer> {
     for (CostMetric count : work.counts()) {
       double[] values =
           rounds.stream().mapToDouble(it -> it.perOperation(count, background)).toArray();
-      add(figures, work.name(), count, MeasurementWindow.median(values));
+      add(budget, figures, work.name(), count, MeasurementWindow.median(values));
     }
   }
 
@@ -163,7 +166,8 @@ public final class BudgetCommand implements Callable<Integer> {
     return 0;
   }
 
-  private void add(RunResults figures, String work, CostMetric count, double value) {
+  private static void add(
+      CostBudget budget, RunResults figures, String work, CostMetric count, double value) {
     int decimals = Math.abs(value) >= 1_000 ? 0 : Math.abs(value) >= 1 ? 2 : 4;
     figures.add(work + "." + count, work + ": " + count, value, decimals);
     budget.check(work, count, value).ifPresent(fault -> figures.faultIf(true, fault));

@@ -5,9 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.bench.harness.RunResults;
 import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Keeps the margins of {@code budget.txt} so narrow that the check notices a regression. */
 class CostBudgetTest {
@@ -50,6 +55,27 @@ class CostBudgetTest {
     assertTrue(checkWithExtra("commands", CostMetric.OPERATIONS_PER_FLUSH, -usual / 2).isPresent());
   }
 
+  /** At the smaller size, a node stores 6 MB in the map, and 750 kB in each journal partition. */
+  @ParameterizedTest(name = "{3}")
+  @CsvSource({
+    "day, READ_BYTES, 107000, one partition is scanned every week",
+    "day, LOG_BYTES, 107000, one partition is rewritten every week",
+    "restart, READ_BYTES, 6000000, a restart replays the map",
+    "restart, LOG_BYTES, 750000, a restart rewrites one partition",
+    "recovery, READ_BYTES, 75000, a recovery reads a tenth of its partition",
+    "recovery, FLUSHES, 0.75, a recovery flushes once for each MB of its partition"
+  })
+  void a_cost_that_grows_with_the_stored_events_fails(
+      String work, CostMetric metric, double extra, String regression) {
+    var cost = new StoredSizeCosts.Cost(work, metric);
+    double usual = budget.lineOf(work, metric).usual();
+
+    assertThat(faultsAtTwoSizes(cost, usual, usual)).isEmpty();
+    assertThat(faultsAtTwoSizes(cost, usual + extra, usual + 4 * extra))
+        .as(regression)
+        .anyMatch(fault -> fault.startsWith(work + "Growth " + metric + " is "));
+  }
+
   @Test
   void a_work_without_a_budget_fails() {
     assertThat(budget.check("new", CostMetric.MESSAGES, 0).orElseThrow()).contains("has no budget");
@@ -58,6 +84,12 @@ class CostBudgetTest {
   @Test
   void a_line_without_a_limit_is_rejected() {
     assertThrows(IllegalArgumentException.class, () -> new CostBudget("lone messages 20"));
+  }
+
+  private List<String> faultsAtTwoSizes(StoredSizeCosts.Cost cost, double small, double large) {
+    RunResults results = new RunResults();
+    BudgetCommand.compareSizes(budget, Map.of(cost, small), Map.of(cost, large), results);
+    return results.faults();
   }
 
   private Optional<String> checkWithExtra(String work, CostMetric count, double extra) {
