@@ -1,6 +1,7 @@
 package io.tidemark.internal.replica.compaction;
 
 import io.tidemark.internal.log.CleanedRange.Tombstones;
+import io.tidemark.internal.log.CompactionHistory;
 import io.tidemark.internal.log.CompactionHistory.Scan;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.CleanerProgress;
@@ -14,9 +15,10 @@ import io.tidemark.internal.replica.model.ReplicaInput;
  *
  * <p>A compaction pass first scans for dead records, which newer ones have replaced (mark), and may
  * then rewrite the log without them (sweep). This class remembers the last scan, so that a log
- * without dead records is not read again and again. The result of the scan is also persisted as an event in the local journal, so that it survives a restart. The main reasons to rewrite a log are to free space, to
- * fulfil an operator's request, and to remove deleted data from the disk within {@code
- * max.compaction.lag.ms} ({@link ErasureDeadline}).
+ * without dead records is not read again and again. The result of the scan is also persisted as an
+ * event in the local journal, so that it survives a restart. The main reasons to rewrite a log are
+ * to free space, to fulfil an operator's request, and to remove deleted data from the disk within
+ * {@code max.compaction.lag.ms} ({@link ErasureDeadline}).
  *
  * <p>All times are in milliseconds. {@code now} is monotonic, and {@code wallClockMs} is Unix time.
  */
@@ -99,8 +101,20 @@ final class CompactionSchedule {
       markedAtWallClockMs = scan.at();
       withoutSweep = scan.withoutSweep();
     }
-    youngTimestamp = Long.MIN_VALUE;
+    youngTimestamp = estimateYoungTimestamp(log.cleaning().history());
     partial = false;
+  }
+
+  /**
+   * Estimates the timestamp of the first record that the stored scan had to leave. Without it, a
+   * restart would scan a log whose new records are all still within the minimum lag. The erasure
+   * time stops at that record, but it can stand in for a timestamp only in internal topics, where
+   * applications do not choose the timestamps.
+   */
+  private long estimateYoungTimestamp(CompactionHistory history) {
+    return isInternal && settings.hasMaxLag() && history.scan().dirtyBytes() > 0
+        ? Math.min(history.erasure().since(), history.backlog().since())
+        : Long.MIN_VALUE;
   }
 
   CompactionSettings settings() {

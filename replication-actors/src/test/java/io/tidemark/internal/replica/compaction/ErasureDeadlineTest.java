@@ -43,13 +43,17 @@ class ErasureDeadlineTest {
     sweeps.remove(0L);
   }
 
+  private void restart() {
+    partition.scenario.crash(1);
+    partition.scenario.restart(1);
+    partition.scenario.elect(1, partition.scenario.state().leaderEpoch() + 1, 1);
+    partition.scenario.input(1, new ReplicaInput.LimitCompaction(limit, 0));
+    partition.scenario.settle();
+  }
+
   private void restartDaily(int days, IntConsumer eachDay) {
     for (int day = 0; day < days; day++) {
-      partition.scenario.crash(1);
-      partition.scenario.restart(1);
-      partition.scenario.elect(1, partition.scenario.state().leaderEpoch() + 1, 1);
-      partition.scenario.input(1, new ReplicaInput.LimitCompaction(limit, 0));
-      partition.scenario.settle();
+      restart();
       eachDay.accept(day);
       hours(24);
     }
@@ -108,11 +112,45 @@ class ErasureDeadlineTest {
     assertThat(partition.records(1)).doesNotContain("anna");
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, 7, 11", "1, 7, 11", "0, 4, 7", "1, 4, 7"})
+  void the_maximum_lag_also_limits_how_long_deleted_keys_stay_in_a_busy_log(
+      int minLagDays, int maxLagDays, int erasedAfterDays) {
+    partition =
+        CompactedPartition.internal(
+            new CompactionSettings(DAY, 0.5, minLagDays * DAY, maxLagDays * DAY), TINY);
+    partition.write(BALLAST);
+
+    restartDaily(
+        35,
+        day -> {
+          partition.write("k" + day + "=secret", "k" + day + "=");
+          assertThat(partition.records(1)).doesNotContain(":k" + (day - erasedAfterDays) + "=");
+        });
+  }
+
   @Test
   void a_restart_does_not_even_scan_the_log() {
     given(0);
     restartDaily(1, day -> partition.write("new=1"));
     assertThat(partition.status(1).passes()).isZero();
+  }
+
+  @Test
+  void a_restart_does_not_scan_a_log_that_has_grown_until_its_records_reach_the_minimum_lag() {
+    partition = CompactedPartition.internal(settings(DAY), TINY);
+    partition.write("anna=1");
+    hours(1);
+    partition.write(BALLAST, BALLAST);
+    hours(1);
+    assertThat(partition.status(1).passes()).isOne();
+
+    restart();
+    hours(20);
+    assertThat(partition.status(1).passes()).isZero();
+
+    hours(3);
+    assertThat(partition.status(1).passes()).isOne();
   }
 
   @Test
