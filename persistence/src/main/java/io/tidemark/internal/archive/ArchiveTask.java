@@ -16,7 +16,7 @@ import java.util.List;
  * either finding out what has been uploaded, or uploading the next object.
  *
  * <p>The replica must not wait for the store, so it describes the work as a task that another
- * thread runs. A task uses an immutable state of the log, changes nothing but the store, and
+ * thread runs. A task works on an immutable view of the log, changes nothing but the store, and
  * returns the new {@link ArchiveProgress}.
  */
 public sealed interface ArchiveTask {

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 /**
  * Runs application code, such as handlers, serializers and callbacks, which may block at any time.
  * A fixed pool could deadlock if all its threads waited for results that it has yet to deliver.
- * This pool keeps only a few threads working, and adds one for each blocked thread, up to {@link
+ * This pool keeps a small, fixed number of threads working, and adds one for each blocked thread, up to {@link
  * #MAX_THREADS}.
  *
  * <p>Tasks are submitted to a {@link TaskQueue}, also called a lane. The queues are served in turn

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  *     has created the directory
  * @param address {@code host:port} of the node's actor system; empty for a client
  * @param voters the voter addresses in the node's configuration, as hash codes so that they fit
- *     into a handshake
+ *     into the handshake that opens each of Tidemark's TCP connections
  * @param endOffset the end offset of the node's metadata log, or {@link Long#MAX_VALUE} until that
  *     log has been loaded
  * @param registered the node's last registration with the controller according to its own metadata,

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * thread-safe.
  *
  * <p>Requests in progress free their memory when the broker responds, so the port just stops
- * reading from a principal that has too many. Partly received requests and unread responses are
+ * reading from a principal whose requests take too much memory. Partly received requests and unread responses are
  * different, because a stalled client could hold them forever. When these exceed the limit, the
  * principal that holds the most loses its largest connection.
  */

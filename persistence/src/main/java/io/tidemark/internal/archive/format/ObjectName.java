@@ -22,13 +22,12 @@ import java.util.regex.Pattern;
  * @param first the offset of its first batch
  * @param epoch the leader epoch of its last batch. Merged objects and the parts of a {@link Base}
  *     (a full copy of a compacted log) can also contain earlier epochs
- * @param maxTimestamp the latest timestamp of its records in ms since the epoch; 0 for none
- * @param uploadedAt the time of the upload on the leader's clock, in ms since the epoch. An object
+ * @param maxTimestamp the latest timestamp of its records in ms since 1970; 0 for none
+ * @param uploadedAt the time of the upload on the leader's clock, in ms since 1970. An object
  *     that was built from other objects has the latest of their times plus 1 ms
  * @param bytes the size of the object's batches, without the index that follows them
  * @param base null unless the object is a part of a base
- * @param ends first the lowest offset at which a reader can stop, because the producer state is
- *     known from there on, and then the end offset of each leader epoch that follows. For an object
+ * @param ends where a reader can stop using the object. The first element is the lowest offset for which the state of idempotent producers is known, and the others are the end offsets of the leader epochs that follow. For an object
  *     that was never merged, the only element is the object's end
  */
 public record ObjectName(
@@ -55,7 +54,7 @@ public record ObjectName(
    * not be mixed, because one may lack a tombstone that the other needs.
    *
    * @param leaderEpoch that of the leader that uploaded it
-   * @param pass when that leader rewrote its log, in ms since the epoch; 0 if it copied the log
+   * @param pass when that leader rewrote its log, in ms since 1970; 0 if it copied the log
    */
   public record Base(long end, int leaderEpoch, long pass) {
     /** Older bases first. */

@@ -17,14 +17,14 @@ import java.nio.ByteBuffer;
  * <p>A client sends commands within a session and gives each a sequence number, so that the leader
  * can recognize a retry and does not run the command twice (M5, M8). Queries need no session.
  * Replicas also use this request among themselves, for example with the kind {@code VERSION} to
- * tell the leader which version of the application's code they run.
+ * tell the leader which version they run, such as the number that a state machine type declares with {@code withVersion}.
  *
  * @param session for commands, the session's ID, which is the offset of the record that opened it;
  *     for {@code VERSION}, the sender's broker ID
  * @param secret a value that the client chooses when it opens the session, so that no other client
  *     can use the session
  * @param first the sequence number of the first command in this batch, counted from 0; for {@code
- *     VERSION}, the version of the code
+ *     VERSION}, the sender's version
  * @param position for commands, the sequence number below which the client no longer needs replies;
  *     for queries, the offset up to which the replica must have applied the log before it responds
  * @param calls the encoded commands or queries, each preceded by its length

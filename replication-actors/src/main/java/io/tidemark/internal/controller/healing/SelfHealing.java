@@ -22,7 +22,7 @@ import java.util.function.Function;
 
 /**
  * Restores redundancy and balance without an operator. The active controller calls it periodically
- * to mark nodes as lost when they have been down for too long, to replace such nodes as voters of
+ * to mark nodes as lost when they have been down for {@code tidemark.healing.replace-down-node-after}, to replace such nodes as voters of
  * the controller quorum, and to start the partition reassignments that {@link ReassignmentPlanner}
  * proposes.
  *

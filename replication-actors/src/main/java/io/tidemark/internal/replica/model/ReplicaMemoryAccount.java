@@ -8,7 +8,7 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.RecordBatch;
 
 /**
- * Charges a replica's idempotent producer state and its unwritten batches to the node's memory
+ * Charges a replica's idempotent producer state and the record batches that wait for its disk to the node's memory
  * budget. When memory is short, it tells the leader to reject new producers or further writes, so
  * that clients cannot exhaust the heap.
  */

@@ -4,8 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Decides which of a node's lagging replicas fetch now. If hundreds fetched at the same time, their
- * answers would overload the connections and the heap. A few at a time use the disk and the network
+ * Decides which of a node's lagging replicas fetch now. If hundreds fetched at the same time, the leaders' responses would overload the connections and the heap. A few at a time use the disk and the network
  * just as well, and the first replicas are in sync sooner. A separate instance limits the replicas
  * that download a backup.
  *

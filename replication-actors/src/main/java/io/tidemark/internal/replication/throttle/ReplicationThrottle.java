@@ -12,14 +12,14 @@ import java.util.function.LongFunction;
  * @param toFollowers limits the bytes per second that the node's leaders send to out-of-sync
  *     followers
  * @param fromLeaders limits the bytes per second that the node's out-of-sync followers receive
- * @param turns limits how many followers that are far behind fetch at the same time
- * @param nearTurns limits how many followers that are only slightly behind fetch at the same time
+ * @param turns limits how many followers that are more than 1,000 records behind fetch at the same time
+ * @param nearTurns limits how many of the other out-of-sync followers fetch at the same time
  * @param restores limits how many replicas download a backup at the same time. The limit is
  *     separate so that a hanging object store cannot keep followers from catching up
  * @param cleaning lets only one replica at a time compact its log
  * @param moves limits the bytes per second for replicas that a partition reassignment is adding.
  *     These bytes also count towards {@code fromLeaders}
- * @param retries limits how often followers repeat their requests
+ * @param retries spaces out the followers' fetch retries, so that they cannot flood a slow broker
  */
 public record ReplicationThrottle(
     TokenBucket toFollowers,
