@@ -137,11 +137,15 @@ public final class TidemarkAdmin {
 
   /**
    * Deletes all state machines of a type, including their events and timers. This requires the
-   * {@code DELETE} permission on the type's topic. If the type is started again, it is empty, and
-   * its revisions continue above all earlier revisions.
+   * {@code READ} and {@code DELETE} permissions on the type's topic. If the type is started again,
+   * it is empty, and its revisions continue above all earlier revisions.
    *
    * <p>Fails as long as any registered node has started the type, even if that node is down. The
    * type that implements locks cannot be removed.
+   *
+   * <p>Also fails while the type has parked messages, or undelivered messages or results for other
+   * types. To find them, this method reads the type's whole log, and fails with {@link
+   * ReadException} if a partition cannot be read.
    *
    * @param type the type's name, or {@code map.NAME} for a replicated map
    */
@@ -149,6 +153,9 @@ public final class TidemarkAdmin {
     String topic = TopicName.MACHINES + type;
     return pool.deliver(
         describeTopic(topic)
+            .thenCompose(
+                found ->
+                    new MachineTypeRemovalCheck(readers, type, found).run().thenApply(it -> found))
             .thenCompose(
                 found ->
                     change(topic, new ControllerRequest.RemoveMachineType(type, found.topicId()))));

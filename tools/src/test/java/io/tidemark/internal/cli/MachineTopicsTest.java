@@ -1,6 +1,7 @@
 package io.tidemark.internal.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -26,6 +27,7 @@ import io.tidemark.machine.MachineException;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
+import io.tidemark.machine.Query;
 import io.tidemark.machine.internal.OutboxClient;
 import io.tidemark.machine.internal.StartedMachineType;
 import io.tidemark.management.TidemarkDashboard;
@@ -53,6 +55,12 @@ class MachineTopicsTest {
   record Add() implements Command<Long, Long> {}
 
   record Added() {}
+
+  record Request(boolean triggersBug) implements Command<Long, Long> {}
+
+  record Forward(String to, Request request) implements Command<Long, Long> {}
+
+  record Count() implements Query<Long, Long> {}
 
   private static MachineType<Added, Long> counter(String name) {
     return MachineType.<Added, Long>of(name, 0L)
@@ -218,6 +226,67 @@ class MachineTopicsTest {
 
     var again = ReplicatedMap.of(machines(), "owners", String.class);
     assertThat(join(again.putIfAbsent("k", "Cem")).orElseThrow()).isGreaterThan(revision);
+  }
+
+  private static MachineType<Added, Long> forwarderTo(MachineType<Added, Long> receiver) {
+    return counter("sender")
+        .onCommand(
+            Forward.class,
+            (count, it, effect) ->
+                effect.none().send(receiver, it.to(), it.request()).thenReply(after -> after))
+        .onResult(Request.class, (count, request, reply, effect) -> effect.persist(new Added()))
+        .onQuery(Count.class, (count, it) -> count);
+  }
+
+  private static MachineType<Added, Long> receiver(boolean hasBug) {
+    return counter("receiver")
+        .onCommand(
+            Request.class,
+            (count, it, effect) -> {
+              if (hasBug && it.triggersBug()) {
+                throw new IllegalStateException("a bug");
+              }
+              return effect.persist(new Added()).thenReply(after -> after);
+            })
+        .onQuery(Count.class, (count, it) -> count);
+  }
+
+  private static void awaitCount(MachineSet<?, Long> set, String id, long count) {
+    await()
+        .atMost(Duration.ofMinutes(2))
+        .until(() -> join(set.refFor(id).ask(new Count())) == count);
+  }
+
+  private static void assertRemovalRefused(String reason) {
+    TIDEMARK.awaitReady(1);
+    assertThatThrownBy(() -> join(TIDEMARK.client().admin().removeMachineType("receiver")))
+        .hasMessageContaining(reason);
+  }
+
+  @Test
+  void a_type_is_removed_only_after_its_senders_have_their_results() {
+    var sender = forwarderTo(receiver(false));
+    machines().init(receiver(true));
+    var senders = machines().init(sender);
+    join(senders.refFor("s").ask(new Forward("parks", new Request(true))));
+    // Both messages use one channel, so the second result shows that the first message is parked.
+    join(senders.refFor("s").ask(new Forward("answers", new Request(false))));
+    awaitCount(senders, "s", 1);
+    restart();
+    assertRemovalRefused("parked messages");
+    assertNotEquals(0, run("remove-machine-type", "receiver"));
+
+    awaitCount(machines().init(receiver(false)), "parks", 1);
+    assertRemovalRefused("undelivered messages or results for type 'sender'");
+
+    awaitCount(machines().init(sender), "s", 2);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(() -> assertRemovalRefused("have started it"));
+    join(TIDEMARK.client().admin().compact(receiver(false).topic()));
+    restart();
+    TIDEMARK.awaitReady(1);
+    assertEquals(0, run("remove-machine-type", "receiver"));
   }
 
   @Test

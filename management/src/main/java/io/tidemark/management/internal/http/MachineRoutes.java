@@ -3,7 +3,6 @@ package io.tidemark.management.internal.http;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.protocol.MachineOperation;
-import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.machine.internal.core.MachineTypeDescription;
 import io.tidemark.machine.internal.core.lists.ListPage;
 import io.tidemark.machine.internal.core.model.MachineCall;
@@ -15,6 +14,8 @@ import io.tidemark.recipes.Locks;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import akka.http.javadsl.model.StatusCodes;
+import io.tidemark.client.internal.FailureCauses;
 import java.util.stream.IntStream;
 
 /**
@@ -86,11 +87,19 @@ final class MachineRoutes {
   }
 
   static CompletionStage<?> removeType(ApiRequest request) {
-    String type = request.text("type");
-    return RepairRoutes.send(
-        request,
-        new ControllerRequest.RemoveMachineType(
-            type, MachineTypeClient.authorize(request, Operation.DELETE).topic.id()));
+    MachineTypeClient.authorize(request, Operation.DELETE);
+    return request
+        .node()
+        .client()
+        .admin()
+        .removeMachineType(request.text("type"))
+        .handle(
+            (done, failure) -> {
+              if (failure != null) {
+                throw new HttpException(StatusCodes.CONFLICT, FailureCauses.cause(failure).getMessage());
+              }
+              return Map.of("done", true);
+            });
   }
 
   static CompletionStage<?> releaseLock(ApiRequest request, ActorSystem<?> system) {

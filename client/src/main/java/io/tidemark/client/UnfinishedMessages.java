@@ -1,0 +1,69 @@
+package io.tidemark.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.record.Record;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Finds the parked and the undelivered messages in the records of one partition of a state machine
+ * type. It needs none of the application's code, and also works on a compacted log. The records are
+ * described in {@code docs/internals/storage-format.md}.
+ */
+final class UnfinishedMessages {
+  private static final String PARKED_QUEUE = "\0q";
+  private static final String SENT_TO = "\0m\0";
+
+  private final String type;
+  private final Set<String> parkedQueues = new HashSet<>();
+
+  /** By receiving type, the offset of the last message, until all messages are acknowledged. */
+  private final SortedMap<String, Long> lastSent = new TreeMap<>();
+
+  UnfinishedMessages(String type) {
+    this.type = type;
+  }
+
+  void apply(Record record) {
+    String key = record.key() == null ? "" : UTF_8.decode(record.key().duplicate()).toString();
+    if (key.startsWith(PARKED_QUEUE)) {
+      if (record.value() == null) {
+        parkedQueues.remove(key);
+      } else {
+        parkedQueues.add(key);
+      }
+    } else if (key.startsWith(SENT_TO)) {
+      String receiver = key.substring(SENT_TO.length());
+      if (record.headers().stream().anyMatch(it -> it.key().equals(KeepFromHeader.KEEP_ALL))) {
+        lastSent.put(receiver, record.offset());
+      } else if (lastSent.getOrDefault(receiver, -1L) < KeepFromHeader.of(record)) {
+        lastSent.remove(receiver);
+      }
+    }
+  }
+
+  /** Says what is unfinished and how to finish it, or is empty if nothing is. */
+  Optional<String> obstacle() {
+    if (!parkedQueues.isEmpty()) {
+      return Optional.of(
+          ("it has parked messages, whose senders would never get an outcome. Run the type, list them"
+                  + " with 'tidemark machine %s', and retry or discard them")
+              .formatted(type));
+    }
+    // Nobody misses a message whose sender and receiver are removed together.
+    return lastSent.keySet().stream()
+        .filter(receiver -> !receiver.equals(type))
+        .findFirst()
+        .map(
+            receiver ->
+                ("it has undelivered messages or results for type '%2$s'. Run both types until they are"
+                        + " delivered. If '%2$s' no longer exists, run '%1$s' and use 'tidemark machine"
+                        + " %1$s --discard-messages-to %2$s'")
+                    .formatted(type, receiver));
+  }
+}

@@ -1,0 +1,55 @@
+package io.tidemark.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidemark.common.Header;
+import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.record.Record;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class UnfinishedMessagesTest {
+  private static final ByteBuffer VALUE = ByteBuffer.allocate(1);
+  private static final Header MESSAGE = new Header(KeepFromHeader.KEEP_ALL, VALUE);
+
+  private final UnfinishedMessages messages = new UnfinishedMessages("stock");
+  private long offset;
+
+  private long append(String key, ByteBuffer value, Header... headers) {
+    messages.apply(new Record(offset, 0, UTF_8.encode(key), value, List.of(headers)));
+    return offset++;
+  }
+
+  @Test
+  void messages_are_undelivered_until_the_last_one_is_acknowledged() {
+    append("\0m\0order", VALUE, MESSAGE);
+    long last = append("\0m\0order", VALUE, MESSAGE);
+
+    append("\0m\0order", VALUE, KeepFromHeader.header(last));
+    assertThat(messages.obstacle().orElseThrow()).contains("stock --discard-messages-to order");
+
+    append("\0m\0order", VALUE, KeepFromHeader.header(last + 1));
+    assertThat(messages.obstacle()).isEmpty();
+  }
+
+  @Test
+  void messages_are_parked_until_all_queues_are_deleted() {
+    append("\0qapples\0sender", VALUE);
+    append("\0qpears\0sender", VALUE);
+
+    append("\0qpears\0sender", null);
+    assertThat(messages.obstacle().orElseThrow()).contains("parked messages");
+
+    append("\0qapples\0sender", null);
+    assertThat(messages.obstacle()).isEmpty();
+  }
+
+  @Test
+  void undelivered_messages_within_the_type_are_no_obstacle() {
+    append("\0m\0stock", VALUE, MESSAGE);
+
+    assertThat(messages.obstacle()).isEmpty();
+  }
+}
