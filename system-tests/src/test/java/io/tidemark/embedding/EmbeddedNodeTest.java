@@ -44,6 +44,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import akka.actor.AbstractActor;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.ddata.DurableStore;
+import akka.cluster.sharding.typed.ClusterShardingSettings;
+import akka.cluster.sharding.typed.ShardingEnvelope;
+import akka.cluster.sharding.typed.javadsl.ClusterSharding;
+import akka.cluster.sharding.typed.javadsl.Entity;
+import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import org.slf4j.LoggerFactory;
 
 /** How a node starts and stops in an application that has only added the includes. */
@@ -107,6 +115,30 @@ class EmbeddedNodeTest {
     }
   }
 
+  /** Takes the place of Distributed Data's store on disk, and notes the keys that reach it. */
+  public static final class RecordingStore extends AbstractActor {
+    static final List<String> KEYS = new CopyOnWriteArrayList<>();
+
+    public RecordingStore(Config ignored) {}
+
+    @Override
+    public Receive createReceive() {
+      return receiveBuilder()
+          .matchEquals(
+              DurableStore.LoadAll$.MODULE$,
+              load -> sender().tell(DurableStore.LoadAllCompleted$.MODULE$, self()))
+          .match(
+              DurableStore.Store.class,
+              store -> {
+                KEYS.add(store.key());
+                if (store.reply().isDefined()) {
+                  store.reply().get().replyTo().tell(store.reply().get().successMsg(), self());
+                }
+              })
+          .build();
+    }
+  }
+
   private static final class ClassicSpec extends TestKit {
     ClassicSpec(Config config) {
       super(akka.actor.ActorSystem.create("shop", config));
@@ -155,10 +187,34 @@ class EmbeddedNodeTest {
   @Test
   void the_start_fails_with_the_line_to_add_if_the_application_drops_the_role() {
     String settings = singleNode() + "akka.cluster.roles = [backend]\n";
-    String line = "akka.cluster.roles += tidemark";
+    String line = "akka.cluster.roles += tidemark, akka.cluster.roles += tidemark-internal";
 
     assertThatThrownBy(() -> start(settings)).hasMessageEndingWith(line);
     Tidemark.checkSettings(config(settings + line));
+  }
+
+  @Test
+  void a_shard_type_with_the_role_of_the_nodes_remembers_its_entities_durably() {
+    String store = "akka.cluster.sharding.distributed-data.durable.store-actor-class = \"%s\"";
+    ActorSystem<Void> system = start(singleNode() + store.formatted(RecordingStore.class.getName()));
+    Cluster.get(system).join(system.address());
+    result(Tidemark.get(system).whenReady());
+    CompletableFuture<Done> started = new CompletableFuture<>();
+    var seats =
+        Entity.of(
+            EntityTypeKey.create(String.class, "seat"),
+            context -> {
+              started.complete(Done.getInstance());
+              return Behaviors.<String>ignore();
+            });
+    var settings = ClusterShardingSettings.create(system).withRememberEntities(true);
+
+    ClusterSharding.get(system)
+        .init(seats.withSettings(settings).withRole("tidemark"))
+        .tell(new ShardingEnvelope<>("a", "reserve"));
+
+    result(started);
+    assertThat(RecordingStore.KEYS).anyMatch(key -> key.startsWith("shard-seat-"));
   }
 
   @Test

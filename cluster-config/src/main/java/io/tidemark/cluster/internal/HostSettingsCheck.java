@@ -10,12 +10,20 @@ import java.util.List;
 /**
  * Checks at startup that the application has not overridden Akka settings that a node requires. The
  * application's settings override {@code tidemark-node.conf}, so a line such as {@code
- * akka.cluster.roles = [backend]} would otherwise remove Tidemark's own cluster role, and silently
+ * akka.cluster.roles = [backend]} would otherwise remove Tidemark's own cluster roles, and silently
  * keep all replicas from starting.
  */
 public final class HostSettingsCheck {
   /** The cluster role of the members that run a Tidemark node. */
   public static final String ROLE = "tidemark";
+
+  /**
+   * A second role of the same members, which is reserved for the replicas' shard type. Akka shares
+   * one Distributed Data replicator among the shard types of a role, and the replicas' replicator
+   * is not durable. An application's shard type with the same role would therefore lose its
+   * remembered entities when the whole cluster stops.
+   */
+  public static final String REPLICA_ROLE = "tidemark-internal";
 
   /** The cluster role of the members that have fast failover. */
   public static final String FAILOVER_ROLE = "tidemark-failover";
@@ -45,7 +53,16 @@ public final class HostSettingsCheck {
           "A Tidemark node must be a member of an Akka cluster, but the provider is %s. Set akka.actor.provider = cluster"
               .formatted(config.getString("akka.actor.provider")));
     }
-    requireEntry(config, ROLES, ROLE, "Tidemark's replicas run only on members with this role");
+    requireEntries(
+        config,
+        ROLES,
+        List.of(ROLE, REPLICA_ROLE),
+        "Tidemark's replicas run only on members with Tidemark's roles");
+    if (config.getString("akka.cluster.sharding.role").equals(REPLICA_ROLE)) {
+      throw new IllegalArgumentException(
+          "akka.cluster.sharding.role is %s, which is reserved for Tidemark's replicas and cannot remember entities durably. To run your entities on the same members, use the role %s"
+              .formatted(REPLICA_ROLE, ROLE));
+    }
     if (config.getStringList(ROLES).contains(FAILOVER_ROLE)) {
       // Fast failover checks its other settings itself, but only if Akka loads it.
       requireEntry(
@@ -65,20 +82,32 @@ public final class HostSettingsCheck {
    * @throws IllegalArgumentException with the line or the JVM option that restores the entry
    */
   public static void requireEntry(Config config, String path, String entry, String reason) {
+    requireEntries(config, path, List.of(entry), reason);
+  }
+
+  private static void requireEntries(
+      Config config, String path, List<String> required, String reason) {
     List<String> entries = config.getStringList(path);
-    if (entries.contains(entry)) {
+    List<String> missing = required.stream().filter(it -> !entries.contains(it)).toList();
+    if (missing.isEmpty()) {
       return;
+    }
+    List<String> options = new ArrayList<>();
+    List<String> assignments = new ArrayList<>();
+    for (String entry : missing) {
+      options.add("-D%s.%s=%s".formatted(path, entries.size() + options.size(), entry));
+      assignments.add(path + " += " + entry);
     }
     ConfigValue value = config.getValue(path);
     // Numbered system properties form an object, and override every line of application.conf.
     String remedy =
         value.valueType() == ConfigValueType.OBJECT
-            ? "Add this option: -D%s.%s=%s".formatted(path, entries.size(), entry)
-            : "Add this line after your own list (%s): %s += %s"
-                .formatted(value.origin().description(), path, entry);
+            ? "Add this to the JVM's options: " + String.join(" ", options)
+            : "Add this line after your own list (%s): %s"
+                .formatted(value.origin().description(), String.join(", ", assignments));
     throw new IllegalArgumentException(
         "%s is %s, but must contain %s, because %s. %s"
-            .formatted(path, entries, entry, reason, remedy));
+            .formatted(path, entries, String.join(" and ", missing), reason, remedy));
   }
 
   /**
@@ -130,16 +159,6 @@ public final class HostSettingsCheck {
       warnings.add(
           "%s is %s in tidemark-node.conf, so Akka drops larger messages to your own large-message-destinations. Set it yourself, for example to Akka's default of 2 MiB"
               .formatted(largeFrame, config.getString(largeFrame)));
-    }
-    // Akka shares a replicator among the shard types of a role, and the first one configures it.
-    Config sharding = config.getConfig("akka.cluster.sharding");
-    if (sharding.getString("role").equals(ROLE)
-        && sharding.getBoolean("remember-entities")
-        && sharding.getString("remember-entities-store").equals("ddata")) {
-      warnings.add(
-          "akka.cluster.sharding.role is the role of Tidemark's replicas, whose Distributed Data is"
-              + " not durable, so remembered entities are forgotten when the whole cluster stops."
-              + " At its next full stop, give your shard types a role of their own");
     }
     String version = config.getString("akka.version");
     if (!version.matches(TESTED_VERSIONS)) {

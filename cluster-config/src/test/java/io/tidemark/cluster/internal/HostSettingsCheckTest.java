@@ -24,7 +24,6 @@ class HostSettingsCheckTest {
   @CsvSource({
     "akka.cluster.downing-provider-class, '\"\"'",
     "akka.remote.artery.large-message-destinations, []",
-    "akka.cluster.sharding, '{ role = tidemark, remember-entities = on }'",
     "akka.version, 0.9.1"
   })
   void a_risky_choice_of_the_application_causes_one_warning(String path, String value) {
@@ -36,8 +35,9 @@ class HostSettingsCheckTest {
 
   @ParameterizedTest
   @CsvSource({
-    "akka.cluster.roles.0 = backend, -Dakka.cluster.roles.1=tidemark",
-    "'akka.cluster.roles = [tidemark, tidemark-failover]', akka.library-extensions +=",
+    "akka.cluster.roles.0 = backend, -Dakka.cluster.roles.1=tidemark -Dakka.cluster.roles.2=tidemark-internal",
+    "akka.cluster.sharding.role = tidemark-internal, use the role tidemark",
+    "'akka.cluster.roles = [tidemark, tidemark-internal, tidemark-failover]', akka.library-extensions +=",
     "akka.actor.serialization-bindings.\"java.lang.Record\" = mine, Bind an interface"
   })
   void a_choice_that_breaks_the_node_is_refused_with_its_remedy(String setting, String remedy) {

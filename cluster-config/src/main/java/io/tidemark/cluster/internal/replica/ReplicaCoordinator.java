@@ -75,7 +75,7 @@ final class ReplicaCoordinator {
   private void findWithoutSuccessor(String manager, CompletableFuture<Done> found) {
     int nodes = 0;
     for (Member member : cluster.state().getMembers()) {
-      if (member.hasRole(HostSettingsCheck.ROLE)) {
+      if (member.hasRole(HostSettingsCheck.REPLICA_ROLE)) {
         if (member.status().equals(MemberStatus.up())) {
           return;
         }

@@ -95,7 +95,7 @@ public final class ReplicaSharding {
     Config inherited = system.settings().config().getConfig("akka.cluster.sharding");
     ClusterShardingSettings settings =
         ClusterShardingSettings.fromConfig(OWN_SETTINGS.withFallback(inherited))
-            .withRole(HostSettingsCheck.ROLE)
+            .withRole(HostSettingsCheck.REPLICA_ROLE)
             .withNoPassivationStrategy();
     settings =
         settings.withCoordinatorSingletonSettings(
