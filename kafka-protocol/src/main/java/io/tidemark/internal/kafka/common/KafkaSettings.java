@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
+import io.tidemark.internal.controller.topic.NewPartitions;
 import java.util.regex.Pattern;
 
 /**
@@ -59,7 +60,7 @@ public record KafkaSettings(
             advertised.isEmpty() ? host : advertised,
             new NewTopicDefaults(
                 isOn(read, "auto-create-topics"),
-                read.number(PATH + "num-partitions", 1, 10_000),
+                read.number(PATH + "num-partitions", 1, NewPartitions.MAX_PARTITIONS),
                 read.number(PATH + "default-replication-factor", 1, 32_767),
                 read.all("tidemark.topic-defaults")),
             ConnectionLimits.Maximum.from(config, "tidemark.kafka"),

@@ -56,6 +56,7 @@ class KafkaSettingsTest {
         "advertised-host = 0.0.0.0 | tidemark.kafka.advertised-host is 0.0.0.0",
         "host = 0.0.0.0, advertised-host = a.example | tidemark.kafka.host is 0.0.0.0",
         "port = 70000 | tidemark.kafka.port is 70000",
+        "num-partitions = 1001 | tidemark.kafka.num-partitions is 1001",
         "max-connections = 0 | tidemark.kafka.max-connections is 0"
       })
   void a_wrong_setting_is_named(String setting, String message) {

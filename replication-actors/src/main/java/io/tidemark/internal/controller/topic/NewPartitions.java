@@ -65,7 +65,7 @@ public record NewPartitions(
   }
 
   /** Internal topics do not count, so that the limit does not depend on when they are created. */
-  private static int ofApplications(MetadataImage image) {
+  public static int ofApplications(MetadataImage image) {
     return image.topicsById().values().stream()
         .filter(topic -> !TopicName.isInternal(topic.name()))
         .mapToInt(TopicImage::partitions)

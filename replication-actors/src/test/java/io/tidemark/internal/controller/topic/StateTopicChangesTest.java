@@ -23,6 +23,7 @@ import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import io.tidemark.internal.controller.ClusterLimits;
 import org.junit.jupiter.api.Test;
 
 class StateTopicChangesTest {
@@ -76,6 +77,14 @@ class StateTopicChangesTest {
     }
     assertEquals(
         new ReassignmentPlan(List.of(), 0, Map.of()), ReassignmentPlanner.plan(cluster.image));
+  }
+
+  @Test
+  void internal_partitions_do_not_count_in_the_ratio_of_the_partition_limit() {
+    host(1, TOPIC, DeclaredRetention.NONE);
+    cluster.error(new CreateTopic(cluster.topicId(), "orders", 100, 3, Map.of()));
+
+    assertEquals(0.01, ClusterLimits.RATIOS.get("partitions").applyAsDouble(cluster.image));
   }
 
   @Test
