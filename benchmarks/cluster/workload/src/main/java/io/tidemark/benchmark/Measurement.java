@@ -48,7 +48,10 @@ record Measurement(Map<String, Object> fields) {
     fields.put("maxMs", latencies.getMaxValue() / 1e6);
     fields.put("cpuSeconds", cpuSeconds);
     fields.put("cpuMicrosPerRecord", cpuSeconds * 1e6 / Math.max(1, records));
-    fields.put("lost", lost);
+    // Losses are derived from end offsets, which also count transaction markers.
+    if (plan.workload != Plan.Workload.TRANSACTIONS) {
+      fields.put("lost", lost);
+    }
     return new Measurement(fields);
   }
 
