@@ -83,8 +83,24 @@ public final class ReplicatedMap<V> {
       Class<V> values,
       List<? extends ValueConverter<?, ?>> converters,
       SchemaChange... changes) {
+    return of(machines, name, MachineType.DEFAULT_PARTITIONS, values, converters, changes);
+  }
+
+  /**
+   * Like {@link #of(Machines, String, Class, List, SchemaChange...)}, but with your own number of
+   * partitions.
+   *
+   * @param partitions from 1 to 1,000; fixed when the map first starts in a cluster
+   */
+  public static <V> ReplicatedMap<V> of(
+      Machines machines,
+      String name,
+      int partitions,
+      Class<V> values,
+      List<? extends ValueConverter<?, ?>> converters,
+      SchemaChange... changes) {
     StrictJsonSerializer<V> json = StrictJsonSerializer.of(values, converters, changes);
-    return of(machines, name, MachineType.DEFAULT_PARTITIONS, json, json);
+    return of(machines, name, partitions, json, json);
   }
 
   /**

@@ -67,6 +67,18 @@ object ReplicatedMap {
     new ReplicatedMap(recipes.ReplicatedMap.of(machines.asJava, name, plainClass[V], all, changes.map(_.asJava): _*))
   }
 
+  /** Like `withConverters`, but with your own number of partitions. Call this method on every node. */
+  def withPartitions[V: ClassTag](
+      machines: Machines,
+      name: String,
+      partitions: Int,
+      converters: Seq[ValueConverter],
+      changes: SchemaChange*): ReplicatedMap[V] = {
+    val all = scala.jdk.javaapi.CollectionConverters.asJava(converters.map(_.asJava))
+    val steps = changes.map(_.asJava)
+    new ReplicatedMap(recipes.ReplicatedMap.of(machines.asJava, name, partitions, plainClass[V], all, steps: _*))
+  }
+
   /** Starts a map with your own serialization and number of partitions. Call this method on every node. */
   def apply[V](
       machines: Machines,

@@ -212,6 +212,14 @@ class MachineTopicsTest {
   }
 
   @Test
+  void a_map_of_json_values_has_the_chosen_number_of_partitions() {
+    var map = ReplicatedMap.of(machines(), "small", 2, String.class, List.of());
+    join(map.put("k", "Ann"));
+
+    assertThat(join(TIDEMARK.client().admin().describeTopic(map.topic())).partitions()).hasSize(2);
+  }
+
+  @Test
   void a_removed_map_starts_empty_and_repeats_no_revision() {
     var map = ReplicatedMap.of(machines(), "owners", String.class);
     join(map.put("k", "Ann"));
