@@ -36,7 +36,8 @@ import java.util.concurrent.CompletionStage;
  * <p>Stages complete in Tidemark's thread pool for application code, and fail with a {@link
  * io.tidemark.machine.MachineException} if the request fails. Methods throw an {@link
  * IllegalArgumentException} if a key does not have 1 to 1,000 characters or a value cannot be
- * serialized. If a stored value cannot be deserialized, the stage or stream fails with an {@code IllegalArgumentException}.
+ * serialized. If a stored value cannot be deserialized, the stage or stream fails with an {@code
+ * IllegalArgumentException}.
  *
  * @param <V> the type of the values; never null
  */

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import akka.Done;
+import akka.actor.AbstractActor;
 import akka.actor.ActorRef;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.ExtendedActorSystem;
@@ -16,7 +17,14 @@ import akka.actor.Props;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
+import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.Cluster;
+import akka.cluster.ddata.DurableStore;
+import akka.cluster.sharding.typed.ClusterShardingSettings;
+import akka.cluster.sharding.typed.ShardingEnvelope;
+import akka.cluster.sharding.typed.javadsl.ClusterSharding;
+import akka.cluster.sharding.typed.javadsl.Entity;
+import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import akka.pattern.Patterns;
 import akka.persistence.AbstractPersistentActor;
 import akka.persistence.SaveSnapshotSuccess;
@@ -44,14 +52,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import akka.actor.AbstractActor;
-import akka.actor.typed.javadsl.Behaviors;
-import akka.cluster.ddata.DurableStore;
-import akka.cluster.sharding.typed.ClusterShardingSettings;
-import akka.cluster.sharding.typed.ShardingEnvelope;
-import akka.cluster.sharding.typed.javadsl.ClusterSharding;
-import akka.cluster.sharding.typed.javadsl.Entity;
-import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import org.slf4j.LoggerFactory;
 
 /** How a node starts and stops in an application that has only added the includes. */
@@ -196,7 +196,8 @@ class EmbeddedNodeTest {
   @Test
   void a_shard_type_with_the_role_of_the_nodes_remembers_its_entities_durably() {
     String store = "akka.cluster.sharding.distributed-data.durable.store-actor-class = \"%s\"";
-    ActorSystem<Void> system = start(singleNode() + store.formatted(RecordingStore.class.getName()));
+    ActorSystem<Void> system =
+        start(singleNode() + store.formatted(RecordingStore.class.getName()));
     Cluster.get(system).join(system.address());
     result(Tidemark.get(system).whenReady());
     CompletableFuture<Done> started = new CompletableFuture<>();

@@ -17,7 +17,9 @@ public final class ClusterLimits {
   public static final Map<String, ToDoubleFunction<MetadataImage>> RATIOS =
       Map.of(
           "partitions",
-              image -> (double) NewPartitions.ofApplications(image) / NewPartitions.MAX_PARTITIONS_IN_ALL,
+              image ->
+                  (double) NewPartitions.ofApplications(image)
+                      / NewPartitions.MAX_PARTITIONS_IN_ALL,
           "nodes", image -> (double) image.brokers().size() / BrokerRegistration.MAX_BROKERS,
           "acls", image -> (double) image.acls().all().size() / AclChanges.MAX_ACLS,
           "users", image -> (double) image.settings().all().size() / SettingsChanges.MAX_OWNERS);

@@ -1,6 +1,7 @@
 package io.tidemark.internal.kafka.common;
 
 import com.typesafe.config.Config;
+import io.tidemark.internal.controller.topic.NewPartitions;
 import io.tidemark.internal.security.ConnectionLimits;
 import io.tidemark.internal.security.SecuritySettings;
 import io.tidemark.internal.settings.SettingsReader;
@@ -13,7 +14,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
-import io.tidemark.internal.controller.topic.NewPartitions;
 import java.util.regex.Pattern;
 
 /**

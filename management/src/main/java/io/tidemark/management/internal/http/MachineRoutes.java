@@ -1,6 +1,8 @@
 package io.tidemark.management.internal.http;
 
 import akka.actor.typed.ActorSystem;
+import akka.http.javadsl.model.StatusCodes;
+import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.machine.internal.core.MachineTypeDescription;
@@ -14,8 +16,6 @@ import io.tidemark.recipes.Locks;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
-import akka.http.javadsl.model.StatusCodes;
-import io.tidemark.client.internal.FailureCauses;
 import java.util.stream.IntStream;
 
 /**
@@ -96,7 +96,8 @@ final class MachineRoutes {
         .handle(
             (done, failure) -> {
               if (failure != null) {
-                throw new HttpException(StatusCodes.CONFLICT, FailureCauses.cause(failure).getMessage());
+                throw new HttpException(
+                    StatusCodes.CONFLICT, FailureCauses.cause(failure).getMessage());
               }
               return Map.of("done", true);
             });

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.ClusterLimits;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.healing.HealingSettings;
 import io.tidemark.internal.controller.placement.ReassignmentPlan;
@@ -23,7 +24,6 @@ import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import io.tidemark.internal.controller.ClusterLimits;
 import org.junit.jupiter.api.Test;
 
 class StateTopicChangesTest {
