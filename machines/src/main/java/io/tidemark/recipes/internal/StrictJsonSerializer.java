@@ -21,7 +21,7 @@ import java.util.List;
  * restored exactly. Reading throws if the stored fields do not match the class and its declared
  * schema changes. This class is thread-safe.
  *
- * <p>The bytes are the class's name and version, a space, and JSON.
+ * <p>The bytes are the class's name and schema version, a space, and JSON.
  *
  * @param <V> type of the values
  */

@@ -23,7 +23,7 @@ import java.util.List;
 
 /**
  * The event-sourced state of one replica's log: its offsets, leader epochs, producers and
- * transactions, and an index of where its batches are in the journal. It results from applying the
+ * transactions, and an index of where its batches are in the local journal. It results from applying the
  * log's {@link LogEvent}s, and contains everything that replication needs to make decisions without
  * reading the disk.
  *

@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /**
  * Produces the log lines that tell an operator when this node is ready, which means that it is
- * registered, is not fenced, and has all its online replicas in sync. Afterwards, it reports when
+ * registered, is not fenced, and has all its replicas in sync, except those whose logs have failed. Afterwards, it reports when
  * this node is fenced and when other nodes stop or return.
  */
 final class ReadinessReporter {

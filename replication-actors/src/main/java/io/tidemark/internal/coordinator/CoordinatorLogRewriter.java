@@ -11,7 +11,7 @@ import java.util.function.Function;
  * Keeps the log of a consumer group or transaction coordinator short, so that replaying it after a
  * failover stays fast.
  *
- * <p>The log is not compacted. Instead, when it has grown enough, the current state of every key (a
+ * <p>The log is not compacted. Instead, when it has reached a minimum size and has doubled since the last rewrite, the current state of every key (a
  * group ID or transactional ID) is appended again, spread over several batches. Everything before
  * the first of these batches, the cut-off offset, can then be deleted.
  *

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * SessionClient} (the client of a state machine type or of the replicated journal). This class is
  * thread-safe.
  *
- * <p>The client stops sending requests when the waiting replies reach the limit. That can deadlock,
+ * <p>The client stops sending requests when the waiting replies take at least 4 MiB and their memory pool has no room for as much again. That can deadlock,
  * because a callback may be blocked in {@code join()} on a request that the client has not sent. So
  * if requests that callbacks have made are pending, and no memory is freed for one second, the
  * client sends again. If the waiting replies then reach 32 MiB, it drops further replies of 512

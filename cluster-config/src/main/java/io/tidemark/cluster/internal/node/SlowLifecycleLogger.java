@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 
 /**
- * Logs what a node waits for, when its start or its stop takes long. It has its own thread, because
+ * Logs what a node waits for, when its start or its stop takes more than 10 seconds. It has its own thread, because
  * Akka's may be the ones that hang.
  */
 final class SlowLifecycleLogger {

@@ -10,11 +10,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures how long a failed node's entities were unavailable, for the log, the metrics and the
+ * Measures how long a failed node's entities were unavailable, for a log message, the metrics and the
  * dashboard.
  *
  * <p>The downtime runs from the estimated moment of the failure until Akka removes the node from
- * the cluster. The controller quorum's decision and Akka's removal can arrive in either order, so a
+ * the cluster. The controller quorum's revocation of the node's lease and Akka's removal can arrive in either order, so a
  * failover is reported once both are known. A node that leaves gracefully is not reported. Times
  * are monotonic nanoseconds.
  */

@@ -7,7 +7,7 @@ import java.util.List;
  * Produces the log messages that tell an operator why a node's sharded entities are paused, for
  * example because the controller quorum is unreachable, and when they resume. It also reports when
  * fast failover becomes active or inactive. The state is checked many times per second, so only
- * changes are reported, and brief pauses are ignored.
+ * changes are reported, and pauses of less than a second (ten seconds at startup) are ignored.
  */
 final class LeaseStatusReporter {
   /** Shorter waits are not logged: for a quorum at the start, and later for a lease. */

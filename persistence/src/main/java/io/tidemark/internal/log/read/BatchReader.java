@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads record batches by offset or timestamp from the journal files of a replica's log, for
+ * Reads record batches by offset or timestamp from a replica's files in the local journal, for
  * example for a consumer or follower that is too far behind to be served from memory.
  *
  * <p>The log's state narrows an offset down to a range of journal events, and the indexes of the

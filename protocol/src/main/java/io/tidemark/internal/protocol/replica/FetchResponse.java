@@ -13,14 +13,14 @@ import java.util.List;
  *
  * @param highWatermark the responding replica's high watermark, or −1 on an error
  * @param lastStableOffset all transactions that began below it have ended; −1 on an error
- * @param logStartOffset −1 on an error
+ * @param logStartOffset the first offset that can still be fetched; −1 on an error
  * @param diverging where the two logs diverge; null when they do not (KIP-595)
  * @param currentLeader the leader that the answering replica knows, so that the client can switch
  *     to it (KIP-951)
  * @param abortedTransactions the aborted transactions with batches in this response, which a {@code
  *     read_committed} consumer must skip
  * @param preferredReadReplica a closer replica for the reader; −1 for none (KIP-392)
- * @param records whole v2 batches; must never be written to
+ * @param records whole record batches in Kafka's v2 format. The buffer must never be modified
  * @param regions the file ranges that hold the batches, in place of {@code records} if the request
  *     allows a zero-copy transfer to the socket. The client receives them as {@code records}
  * @param cleaned how far the replica has compacted its log, so that the receiver can tell whether

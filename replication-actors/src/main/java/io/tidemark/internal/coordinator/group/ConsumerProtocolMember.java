@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * based on an outdated assignment.
  *
  * <p>Invariant: the member epoch increases whenever the consumer gets a new assignment or revokes a
- * partition. The epoch in a commit therefore identifies the assignment under which the records were
+ * partition. The epoch in an offset commit therefore identifies the assignment under which the records were
  * read.
  */
 final class ConsumerProtocolMember {

@@ -43,8 +43,7 @@ import java.util.UUID;
  *
  * <p>Replication uses the same {@link LeaderCore} as partitions do, except that a record is
  * committed by a majority of the voters instead of the in-sync replicas. This class also detects
- * when the leader should resign, because a majority has stopped fetching or its own disk is too
- * slow.
+ * when the leader should resign, because a majority has stopped fetching or its own disk is slower than the followers' and keeps delaying commits.
  */
 public final class QuorumLeader {
   private static final int CONTROL_BATCH_BYTES = 128;

@@ -18,7 +18,7 @@ import io.tidemark.internal.log.compaction.CompactionSettings;
  * for a second run if the first one was incomplete.
  *
  * <p>Invariant: the deadline is computed from {@link ErasureProgress}, which records up to what
- * time deletions have been erased. That progress is stored in the log, and advances only when a run
+ * time deletions have been erased. That progress is part of the log's event-sourced state, and advances only when a run
  * has erased the deleted data or has found none. A restart therefore does not postpone the
  * deadline.
  */

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Buffers records that a leader has pushed to a follower, until the follower's disk is free. For
+ * Buffers records that a leader has pushed to a follower, until the follower has finished its current disk write. For
  * Tidemark's internal topics, such as those of state machines, the leader sends each append to
  * in-sync followers without waiting for the next fetch, as an additional response to an earlier
  * fetch. This lowers commit latency.

@@ -19,7 +19,7 @@ import java.util.List;
  *
  * <p>If a record is missing or an event handler throws, the instance drops its state and remembers
  * the reason (its fault), rather than serve wrong data. It does the same if the state's hash
- * differs from the hash that a leader with the same application version stored with the event. The
+ * differs from the hash that the leader stored with the event, provided that both nodes declare the same version of the state machine type. The
  * next readable snapshot makes the state machine available again (M15).
  */
 final class MachineInstance<S> {
