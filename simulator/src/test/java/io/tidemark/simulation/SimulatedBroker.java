@@ -104,7 +104,7 @@ public final class SimulatedBroker {
                             null,
                             node.address,
                             0,
-                            "rack" + node.id % 2,
+                            node.rack,
                             1 << 20,
                             clean,
                             lost))),

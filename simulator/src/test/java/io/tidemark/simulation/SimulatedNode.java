@@ -63,7 +63,7 @@ public final class SimulatedNode {
   public long flushNanos;
 
   /** How long a read takes that no cache serves. */
-  long readNanos;
+  public long readNanos;
 
   private final Map<SimulatedLog, Long> writingSince = new IdentityHashMap<>();
   long cleanerHangsUntil;
@@ -81,6 +81,7 @@ public final class SimulatedNode {
   public long generation;
   long refusedGeneration;
   public String address;
+  String rack;
 
   /** The cluster ID that is stored in the data directory; null for none. */
   public UUID cluster;
@@ -102,6 +103,7 @@ public final class SimulatedNode {
     this.id = id;
     this.sim = sim;
     this.address = ClusterTopology.address(id);
+    this.rack = "rack" + id % 2;
     this.directory = sim.random.uuid();
     this.hasJoined = !sim.faults.operations.joinsLater(id);
     this.clockThen = sim.random.below(1_000_000 * MS);

@@ -23,6 +23,7 @@ import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.log.CleanedRange;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.metadata.TieredStorageConfig;
@@ -544,6 +545,41 @@ class ArchiveScenariosTest {
 
     assertEquals(5, partition.log(1).startOffset());
     assertEquals(3, partition.log(1).sequenceNr() - writesBefore);
+  }
+
+  /** Gives the replica two records, which it has rewritten up to an offset on the given day. */
+  private void storeRewritten(int id, long end, long day) {
+    store(id, builder("a=1").build(0, -1), builder("b=1").build(0, -1));
+    ScenarioReplica replica = scenario.replica(id);
+    var survivors = new ParsedBatches(replica.disk.read(partition.log(id), 0, end, 1 << 10));
+    replica.with(new LogEvent.CleaningStarted(false));
+    replica.with(
+        new LogEvent.BatchesCleaned(
+            survivors,
+            scenario.wallClockMs() + day * CompactedPartition.DAY,
+            new CleanedRange(0, end, end, end, 0, CleanedRange.Tombstones.NONE)));
+  }
+
+  private boolean secondLeaderUploadsBase(long firstLeadersDay, Runnable storeSecondLog) {
+    given(rules(ALL, null, null), 1, 2);
+    storeRewritten(1, 1, firstLeadersDay);
+    storeSecondLog.run();
+    lead(1, 1, 1);
+    partition.pass(3 * INTERVAL_MS);
+
+    lead(2, 2, 2);
+    scenario.pass(2 * CompactedPartition.DAY);
+    partition.pump();
+    return partition.coverOf(2).base().leaderEpoch() == 2;
+  }
+
+  @Test
+  void another_leader_uploads_a_base_if_its_log_may_have_erased_more() {
+    assertFalse(secondLeaderUploadsBase(-2, () -> storeRewritten(2, 1, -3)), "an earlier rewrite");
+    assertTrue(secondLeaderUploadsBase(-2, () -> storeRewritten(2, 1, -1)), "a later rewrite");
+    assertTrue(secondLeaderUploadsBase(-2, () -> storeRewritten(2, 2, -3)), "a longer rewrite");
+    assertTrue(secondLeaderUploadsBase(9, () -> storeRewritten(2, 1, -1)), "a clock was ahead");
+    assertTrue(secondLeaderUploadsBase(-2, () -> {}), "a copied log");
   }
 
   @Test

@@ -106,7 +106,7 @@ public final class CompactedPartition {
     return builder(records).producer(producerId, (short) 0, sequence).buildTransactional();
   }
 
-  static ByteBuffer marker(long producerId, int producerEpoch, boolean commit) {
+  public static ByteBuffer marker(long producerId, int producerEpoch, boolean commit) {
     return new TransactionMarker(producerId, (short) producerEpoch, commit, 0)
         .batch(ScenarioBatches.TIMESTAMP)
         .buffer();

@@ -110,6 +110,7 @@ class StandbyTest {
   private final List<ReplicatedStateContext> hosts = new ArrayList<>();
   private final List<Runnable> slowQueries = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
+  private final List<Long> compactionLimits = new ArrayList<>();
   private boolean isOwnPartMalformed;
   private boolean isDiskFull;
   private StateCheckpoint checkpoint;
@@ -151,6 +152,8 @@ class StandbyTest {
       fetch = effect instanceof CoordinatorRuntimeEffect.Send send ? send : fetch;
       if (effect instanceof CoordinatorRuntimeEffect.Report report && report.warning()) {
         warnings.add(report.message());
+      } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
+        compactionLimits.add(limit.offset());
       } else if (effect instanceof CoordinatorRuntimeEffect.Offload it) {
         take(standby.answered(it.requestId(), it.work().get()));
       }
@@ -269,6 +272,20 @@ class StandbyTest {
   }
 
   @Test
+  void it_allows_compaction_only_after_it_has_loaded() {
+    compactionLimits.clear();
+    start();
+    elected(0, List.of(1, 2));
+
+    tickAt(1);
+    assertThat(compactionLimits).isEmpty();
+
+    fetched(0, 2, FetchResponse.Cleaned.NONE);
+    tickAt(2);
+    assertThat(compactionLimits).hasSize(1);
+  }
+
+  @Test
   void it_continues_at_the_checkpoint_of_a_graceful_stop() {
     restartFromCheckpoint();
     answerChecksOfCheckpoint(FetchResponse.Cleaned.NONE);
@@ -319,6 +336,19 @@ class StandbyTest {
     assertFalse(host().isCaughtUp());
 
     answer(FetchResponse.of(1, 0, 2, 0));
+    assertEquals(0, fetchOffset());
+  }
+
+  @Test
+  void it_keeps_its_checkpoint_for_a_limited_time_while_the_log_serves_no_records() {
+    restartFromCheckpoint();
+    elected(0, List.of(1, 2));
+    answer(FetchResponse.of(2, 0, 2, 0));
+    answer(FetchResponse.of(1, 0, 2, 0));
+    tickAt(60);
+    assertEquals(2, fetchOffset());
+
+    answer(FetchResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, 2, 0));
     assertEquals(0, fetchOffset());
   }
 

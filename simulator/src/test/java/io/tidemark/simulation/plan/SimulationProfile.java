@@ -138,6 +138,7 @@ public enum SimulationProfile {
       SimulationFeature.TRANSFERS,
       SimulationFeature.ARCHIVE,
       SimulationFeature.BACKUP),
+  SCRIPTED_OPERATIONS(0, 0, Rates.NONE, SimulationFeature.SCRIPTED, SimulationFeature.OPERATIONS),
   SCRIPTED_JOURNAL(0, 0, Rates.NONE, SimulationFeature.SCRIPTED, SimulationFeature.JOURNAL);
 
   /** Null if the seed chooses. */

@@ -848,6 +848,59 @@ class MachineScenariosTest {
     sim.machines.until(() -> leader() == preferred);
   }
 
+  private void reassign(List<Integer> replicas) {
+    sim.clients.askController(
+        new ControllerRequest.AlterPartitionReassignment(MachineChecker.TOPIC, 0, replicas),
+        any -> {});
+  }
+
+  @Test
+  void a_reassignment_keeps_serving_commands_until_the_new_replica_has_loaded() {
+    start();
+    SimulatedNode old = leader();
+    SimulatedNode successor = follower();
+    reassign(List.of(old.id));
+    sim.machines.until(() -> successor.log(partition) == null);
+    pass(2_000);
+
+    holdStandbysBack();
+    reassign(List.of(successor.id));
+    sim.machines.until(() -> state().isr().contains(successor.id));
+    pass(5_000);
+
+    assertEquals(old, leader());
+    assertEquals("a1,a2,", await(caller.command(ID, "add", "")).reply);
+    sim.network.release();
+    sim.machines.until(() -> state().replicas().equals(List.of(successor.id)));
+  }
+
+  /** Each read takes 20 s, and a fetch waits at most 30 s for its turn. */
+  private List<ErrorCode> fetchFromSlowDisk(int fetches, int differentSizes) {
+    start();
+    addMany(caller, 10);
+    pass(500);
+    SimulatedNode slow = leader();
+    slow.readNanos = 20_000 * MS;
+    List<ErrorCode> results = new ArrayList<>();
+    for (int i = 0; i < fetches; i++) {
+      var fetch = FetchRequest.reader(partition, -1, 0, 0, 1 + i % differentSizes);
+      sim.askReplica(0, slow.id, fetch, response -> results.add(response.error()));
+    }
+    sim.machines.until(() -> results.size() == fetches);
+    slow.readNanos = 0;
+    return results;
+  }
+
+  @Test
+  void a_slow_disk_drops_the_reads_that_nobody_waits_for() {
+    assertThat(fetchFromSlowDisk(20, 20)).filteredOn(ErrorCode.NONE::equals).hasSize(16);
+  }
+
+  @Test
+  void a_slow_disk_serves_a_limited_number_of_retries_with_one_read() {
+    assertThat(fetchFromSlowDisk(1_010, 1)).filteredOn(ErrorCode.NONE::equals).hasSize(1_000);
+  }
+
   @Test
   void idle_standbys_tick_once_a_second_and_a_distant_timer_is_still_on_time() {
     start();
@@ -940,6 +993,39 @@ class MachineScenariosTest {
                 it ->
                     new StateCheckpoint.Origin(
                         "other", it.schema(), it.offset(), it.leaderEpoch())));
+  }
+
+  @Test
+  void a_checkpoint_that_is_ahead_of_the_log_is_not_used() {
+    restartWithForeignCheckpoint(
+        Mutant.NONE,
+        it -> new StateCheckpoint.Origin(it.log(), it.schema(), it.offset() + 2, it.leaderEpoch()));
+
+    sim.machines.until(() -> follower().broker().standby(partition).hasReadWholeLog);
+  }
+
+  @Test
+  void a_replica_is_not_loaded_until_it_has_checked_the_events_after_its_checkpoint() {
+    start(
+        Mutant.NONE,
+        machines -> {
+          machines.settings = MachineSettings.DEFAULT;
+          machines.checkpointBytes = Long.MAX_VALUE;
+        });
+    SimulatedNode node = follower();
+    checkpointOn(node);
+    addMany(caller, 2);
+    pass(6_000);
+
+    sim.network.hold(ReadStreamRequest.class::isInstance);
+    restart(node);
+    checkpointOn(node);
+    restart(node);
+
+    SimulatedStandby standby = node.broker().standby(partition);
+    assertThat(standby.status.loaded()).isFalse();
+    sim.network.release();
+    sim.machines.until(() -> standby.status.loaded());
   }
 
   @Test

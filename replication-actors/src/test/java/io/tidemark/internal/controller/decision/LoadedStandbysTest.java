@@ -112,6 +112,8 @@ class LoadedStandbysTest {
   void a_new_controller_keeps_waiting_before_the_first_heartbeats() {
     host(2);
     cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
+    // Node 2 reports that it is still loading, so the wait for external calls does not apply.
+    cluster.beat(2);
 
     assertEquals(List.of(2, 1), replicasAfterCatchingUp());
   }

@@ -184,6 +184,55 @@ class SelfHealingTest {
     assertEquals(List.of(1, 4, 6), voters());
   }
 
+  private List<Integer> successors() {
+    return cluster.image.brokers().keySet().stream()
+        .filter(id -> cluster.image.nodes().of(id).takesVoteOf() != NodeState.NOBODY)
+        .toList();
+  }
+
+  @Test
+  void votes_move_after_a_delay_and_one_at_a_time() {
+    growFromOneRackToThree();
+    replaceDownNodeAfter(REBALANCE_DELAY.minusSeconds(1));
+    assertThat(successors()).isEmpty();
+
+    for (int round = 0; round < 4; round++) {
+      cluster.now += REBALANCE_DELAY.toNanos();
+      cluster.heal();
+      // The quorum has not made the change yet.
+      cluster.voters.removeIf(voter -> voter.id() > 3);
+    }
+
+    assertThat(successors()).containsExactly(4);
+  }
+
+  @Test
+  void votes_stay_if_a_move_would_only_swap_the_racks_counts() {
+    IntStream.rangeClosed(1, 4).forEach(id -> startInRack(id, id <= 2 ? "a" : "b"));
+    cluster.vote(1, 2, 3);
+
+    replaceDownNodeAfter(REBALANCE_DELAY);
+
+    assertThat(successors()).isEmpty();
+  }
+
+  @Test
+  void votes_do_not_go_to_a_node_in_a_crash_loop() {
+    IntStream.rangeClosed(1, 3).forEach(id -> startInRack(id, "a"));
+    cluster.vote(1, 2, 3);
+    cluster.start(4);
+    for (int start = 2; start < 8; start++) {
+      cluster.die(4);
+      replaceDownNodeAfter(Duration.ofMinutes(5));
+      cluster.restart(4, start, true);
+      cluster.heal();
+    }
+
+    replaceDownNodeAfter(REBALANCE_DELAY);
+
+    assertThat(successors()).isEmpty();
+  }
+
   @Test
   void votes_do_not_move_to_another_rack_while_moves_are_paused_or_a_voter_is_down() {
     growFromOneRackToThree();

@@ -2,12 +2,14 @@ package io.tidemark.internal.replica.compaction;
 
 import static io.tidemark.internal.replica.CompactedPartition.DAY;
 import static io.tidemark.internal.replica.CompactedPartition.TINY;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.replica.CompactedPartition;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Test;
@@ -130,6 +132,82 @@ class ErasureDeadlineTest {
   }
 
   @Test
+  void an_idle_log_is_not_scanned_until_a_new_record_nears_its_deadline() {
+    given(0);
+    hours(7 * 24);
+    long passes = partition.status(1).passes();
+
+    hours(14 * 24);
+    assertThat(partition.status(1).overdueMs()).isZero();
+    partition.write("anna=");
+    hours(24);
+
+    assertThat(partition.status(1).passes()).isEqualTo(passes);
+  }
+
+  @Test
+  void tombstones_cause_no_rewrite_before_they_expire() {
+    partition =
+        CompactedPartition.internal(new CompactionSettings(30 * DAY, 0.5, 0, 7 * DAY), TINY);
+    partition.write(BALLAST, "anna=secret", "anna=");
+
+    hours(21 * 24);
+
+    assertThat(sweeps).hasSize(1);
+  }
+
+  @Test
+  void a_tombstone_that_deletes_no_value_is_erased_too() {
+    given(0);
+    partition.write("bob=");
+
+    hours(14 * 24);
+
+    assertThat(partition.records(1)).doesNotContain("bob");
+  }
+
+  @Test
+  void aborted_records_are_erased() {
+    partition = new CompactedPartition(settings(0), TINY, 1);
+    partition.store(
+        1,
+        0,
+        CompactedPartition.builder(BALLAST).build(0, -1),
+        CompactedPartition.inTransaction(7, 0, "anna=secret"),
+        CompactedPartition.marker(7, 0, false));
+    partition.scenario.elect(1, 1, 1);
+
+    hours(7 * 24);
+
+    assertThat(partition.records(1)).doesNotContain("secret");
+  }
+
+  @Test
+  void an_outboxs_progress_and_an_ended_session_cause_no_rewrite() {
+    given(0);
+    var progress = CompactedPartition.builder(SESSION + "=");
+    for (int i = 0; i < 2; i++) {
+      progress.append(
+          partition.scenario.wallClockMs(), UTF_8.encode("holds/out"), UTF_8.encode(""), List.of());
+    }
+    partition.write(progress.build(0, -1));
+
+    hours(7 * 24);
+
+    assertThat(sweeps).isEmpty();
+  }
+
+  @Test
+  void a_key_that_resembles_an_outboxs_key_counts_as_data() {
+    given(0);
+    partition.write("holds/bob=private", "holds/bob=public");
+
+    hours(7 * 24);
+
+    assertThat(partition.records(1)).doesNotContain("private");
+  }
+
+  @Test
   void a_restart_does_not_even_scan_the_log() {
     given(0);
     restartDaily(1, day -> partition.write("new=1"));
@@ -223,6 +301,7 @@ class ErasureDeadlineTest {
     partition.runUntil(() -> partition.log(2).endOffset() == 3);
     hours(3 * 24);
     assertThat(partition.records(2)).doesNotContain("secret");
+    assertThat(partition.log(2).cleaning().history().backlog().endOffset()).isZero();
   }
 
   @Test

@@ -3,10 +3,13 @@ package io.tidemark.internal.replica.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.Compression;
+import io.tidemark.internal.log.CleanedRange;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.replication.ReplicaEffect;
+import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -69,6 +72,17 @@ class DiskReadQueueTest {
     queue.finish(running, 0);
 
     assertThat(queue.add(read("b", 10), "other", 0).accepted()).isTrue();
+  }
+
+  @Test
+  void reads_before_and_after_a_compaction_are_not_shared() {
+    var nothing = new ParsedBatches(ByteBuffer.allocate(0));
+    LogState compacted =
+        LogState.EMPTY
+            .apply(new LogEvent.CleaningStarted(false))
+            .apply(new LogEvent.BatchesCleaned(nothing, 0, CleanedRange.NONE));
+
+    assertThat(keyIn(compacted)).isNotEqualTo(keyIn(LogState.EMPTY));
   }
 
   @Test

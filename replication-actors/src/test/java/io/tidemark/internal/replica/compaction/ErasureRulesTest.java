@@ -1,0 +1,155 @@
+package io.tidemark.internal.replica.compaction;
+
+import static io.tidemark.internal.replica.CompactedPartition.DAY;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidemark.internal.log.CleanedRange;
+import io.tidemark.internal.log.CompactionHistory.Scan;
+import io.tidemark.internal.log.ErasureProgress;
+import io.tidemark.internal.log.ErasureProgress.Pass;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.compaction.CleanerProgress.Bytes;
+import io.tidemark.internal.log.compaction.CleanerProgress.Erasable;
+import io.tidemark.internal.log.compaction.CleanerProgress.Marked;
+import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.replica.CompactedPartition;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Single decisions about the erasure deadline, in situations that {@link ErasureDeadlineTest} does
+ * not reach. The log has four records, and has erased everything that was deleted before day 10. A
+ * pass that began on day 12 is complete once the log is compacted up to offset 3.
+ */
+class ErasureRulesTest {
+  private static final CompactionSettings SETTINGS = new CompactionSettings(DAY, 0.5, 0, 7 * DAY);
+  private static final long NOT_YOUNG = Long.MIN_VALUE;
+  private static final Erasable NOTHING = new Erasable(false, false, false, Long.MAX_VALUE);
+  private static final ErasureProgress PROGRESS =
+      new ErasureProgress(
+          10 * DAY,
+          2,
+          new Pass(1, 10 * DAY),
+          new Pass(3, 12 * DAY),
+          ErasureProgress.NONE.remains());
+
+  private final ErasureDeadline deadline = new ErasureDeadline(SETTINGS);
+  private LogState log = LogState.EMPTY;
+
+  @BeforeEach
+  void writeLog() {
+    for (int offset = 0; offset < 4; offset++) {
+      var batch = CompactedPartition.builder("key=value").build(offset, 1);
+      log = log.apply(new LogEvent.BatchesAppended(batch, 0));
+    }
+    log = log.apply(new LogEvent.CleaningRecorded(0, new Scan(16 * DAY, 2, 0, 0, 1), PROGRESS));
+  }
+
+  private LogObservation onDay(long day, long cleanable) {
+    return new LogObservation(log, cleanable, 0, 0, day * DAY);
+  }
+
+  private long dayAfterScan(long reached, long youngTimestamp, boolean partial, Erasable found) {
+    var marked = new Marked(reached, youngTimestamp, partial, new Bytes(1, 0, 0, 0), found);
+    return deadline.after(onDay(17, 4), marked, new Pass(4, 17 * DAY), reached, log).since() / DAY;
+  }
+
+  @Test
+  void a_pass_moves_the_deadline_only_as_far_as_it_has_erased() {
+    var deletedData = new Erasable(true, false, false, Long.MAX_VALUE);
+
+    assertThat(dayAfterScan(4, NOT_YOUNG, false, NOTHING)).isEqualTo(17);
+    assertThat(dayAfterScan(4, 15 * DAY, false, NOTHING)).isEqualTo(15);
+    assertThat(dayAfterScan(4, 5 * DAY, false, NOTHING)).isEqualTo(10);
+    assertThat(dayAfterScan(3, NOT_YOUNG, false, NOTHING)).isEqualTo(12);
+    assertThat(dayAfterScan(2, NOT_YOUNG, false, NOTHING)).isEqualTo(10);
+    assertThat(dayAfterScan(4, NOT_YOUNG, true, NOTHING)).isEqualTo(10);
+    assertThat(dayAfterScan(4, NOT_YOUNG, false, deletedData)).isEqualTo(10);
+  }
+
+  @Test
+  void an_incomplete_pass_is_repeated_after_a_pause_if_it_can_get_further() {
+    assertThat(deadline.isDue(onDay(16, 3))).isFalse();
+    assertThat(deadline.isDue(onDay(17, 2))).isFalse();
+    assertThat(deadline.isDue(onDay(17, 3))).isTrue();
+
+    log = log.apply(new LogEvent.LogTruncated(2));
+    assertThat(deadline.isDue(onDay(17, 2))).as("only truncated records are left").isTrue();
+  }
+
+  @Test
+  void a_deadline_from_a_clock_that_was_ahead_is_replaced() {
+    assertThat(deadline.isMissing(onDay(10, 4))).isFalse();
+    assertThat(deadline.isMissing(onDay(9, 4))).isTrue();
+  }
+
+  @Test
+  void erasure_continues_while_the_time_is_unknown() {
+    var schedule = new CompactionSchedule(SETTINGS, false, log, 0);
+    var withoutTime = new LogObservation(log, 2, 0, 6 * DAY, 0);
+
+    assertThat(deadline.isMissing(withoutTime)).isFalse();
+    assertThat(schedule.isDue(withoutTime, ReplicaInput.Disk.EMPTY)).isTrue();
+  }
+
+  @Test
+  void truncated_records_must_be_erased_and_their_offsets_scanned_again() {
+    log = log.apply(new LogEvent.LogTruncated(1));
+
+    assertThat(log.cleaning().history().erasure().firstDirty()).isEqualTo(1);
+    assertThat(log.cleaning().history().scan()).isEqualTo(Scan.NONE);
+    assertThat(deadline.isDue(onDay(17, 1))).isTrue();
+    assertThat(deadline.needsSweep(onDay(17, 1), NOTHING)).isTrue();
+  }
+
+  @Test
+  void the_minimum_lag_is_part_of_the_maximum_lag() {
+    var delayed = new ErasureDeadline(new CompactionSettings(DAY, 0.5, 3 * DAY, 7 * DAY));
+
+    assertThat(delayed.overdueMs(onDay(18, 4))).isEqualTo(DAY);
+  }
+
+  private void rewriteFirstRecord(long day) {
+    var survivor = new ParsedBatches(CompactedPartition.builder("key=value").build(0, 1));
+    var range = new CleanedRange(0, 1, 4, 1, 0, CleanedRange.Tombstones.NONE);
+    log = log.apply(new LogEvent.CleaningStarted(true));
+    log = log.apply(new LogEvent.BatchesCleaned(survivor, day * DAY, range));
+  }
+
+  @Test
+  void a_rewrite_whose_findings_were_not_stored_may_have_left_replies_and_tombstones() {
+    rewriteFirstRecord(17);
+
+    assertThat(log.cleaning().history().erasure().remains())
+        .isEqualTo(new ErasureProgress.Remains(4, true));
+  }
+
+  @Test
+  void a_rewrite_that_keeps_an_old_file_is_not_complete() {
+    LogObservation began = onDay(17, 4);
+    var marked = new Marked(4, NOT_YOUNG, false, new Bytes(1, 0, 0, 0), NOTHING);
+
+    rewriteFirstRecord(17);
+
+    assertThat(deadline.after(began, marked, new Pass(4, 17 * DAY), 4, log).completed())
+        .isEqualTo(PROGRESS.pending());
+  }
+
+  @Test
+  void the_time_of_the_last_rewrite_increases_even_if_the_clock_goes_back() {
+    rewriteFirstRecord(17);
+    rewriteFirstRecord(16);
+
+    assertThat(log.cleaning().history().sweptAt()).isGreaterThan(17 * DAY);
+  }
+
+  @Test
+  void the_findings_about_another_copy_of_the_log_are_ignored() {
+    log = log.apply(new LogEvent.CleaningRecorded(7, Scan.NONE, PROGRESS.withSince(17 * DAY)));
+
+    assertThat(log.cleaning().history().erasure()).isEqualTo(PROGRESS);
+  }
+}

@@ -1,0 +1,48 @@
+package io.tidemark.simulation.mutant.source;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Finds the source files of mutated classes and of their tests by their simple names. */
+final class JavaSources {
+  private static final List<String> ROOTS =
+      List.of(
+          "../persistence/src/main/java",
+          "../replication-actors/src/main/java",
+          "../machines/src/main/java",
+          "../replication-actors/src/test/java",
+          "src/test/java");
+
+  record Source(Path root, Path file) {
+    String className() {
+      List<String> names = new ArrayList<>();
+      root.relativize(file).forEach(it -> names.add(it.toString().replace(".java", "")));
+      return String.join(".", names);
+    }
+  }
+
+  private final List<Source> sources = new ArrayList<>();
+
+  JavaSources() throws IOException {
+    for (String root : ROOTS) {
+      try (Stream<Path> files = Files.walk(Path.of(root))) {
+        files.forEach(file -> sources.add(new Source(Path.of(root), file)));
+      }
+    }
+  }
+
+  Source find(String simpleName) {
+    List<Source> found =
+        sources.stream().filter(it -> it.file().endsWith(simpleName + ".java")).toList();
+    if (found.size() != 1) {
+      throw new IllegalArgumentException(
+          "source-mutants.txt names the class %s, but there are %s such classes in %s"
+              .formatted(simpleName, found.size(), ROOTS));
+    }
+    return found.get(0);
+  }
+}
