@@ -347,7 +347,7 @@ class EmbeddedNodeTest {
   void a_healthy_start_and_stop_log_no_warning(int nodes, boolean fastFailover) {
     String include = fastFailover ? "include \"entity-failover.conf\"\n" : "";
     // Other tests share the CPUs. A warning about a follower that they slow down would be correct.
-    String busyHost = "tidemark.replication.slow-follower-time-max = 1 min\n";
+    String busyHost = "tidemark.replication.slow-follower-time-max = 60 s\n";
     var log = new ListAppender<ILoggingEvent>();
     log.list = new CopyOnWriteArrayList<>();
     log.start();
@@ -379,6 +379,10 @@ class EmbeddedNodeTest {
         // Artery logs this if a death watch notification is for a peer that stops at the same
         // moment.
         .filteredOn(it -> !it.contains("Reason: SystemMessageDelivery stopped with"))
+        // On a busy host, a voter can run for more than 5 s before or after the other voters.
+        .filteredOn(it -> !it.matches(".*no controller for \\d+ s: .* did not answer: .*"))
+        // A leaving successor and the coordinator's own node may both ask for the handover.
+        .filteredOn(it -> !it.startsWith("unhandled event HandOverToMe"))
         .isEmpty();
   }
 }
