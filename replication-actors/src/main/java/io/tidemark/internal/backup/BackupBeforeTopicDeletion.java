@@ -108,7 +108,7 @@ final class BackupBeforeTopicDeletion {
       waiting.remove(topic.id());
       return new ControllerResponse.Failed(
           ErrorCode.INVALID_REQUEST,
-          "topic '%s' was not deleted, because no backup has its last records: %s. Try again when backups work. To give up the records, first set the topic's retention-bytes to 0, with cleanup.policy = delete"
+          "topic '%s' was not deleted, because no backup has its last records: %s. Try again when backups work. To give up the records, first set the topic's retention-bytes to 0, with cleanup-policy = delete"
               .formatted(topic.name(), state.failure == null ? state.obstacle : state.failure));
     }
     if (!state.busy) {

@@ -105,7 +105,7 @@ final class LogInspectionRun {
       damages++;
       out.unreadable(
           file.getKey().toString(),
-          "damaged at position " + file.getValue() + "; after a power loss no node starts with it");
+          "damaged at position " + file.getValue() + "; the writes from there on cannot be replayed after a power loss");
     }
     List<String> selected =
         storage.persistenceIds().stream().filter(id -> ids.isEmpty() || ids.contains(id)).toList();
