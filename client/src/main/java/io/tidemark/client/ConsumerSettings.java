@@ -13,7 +13,9 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Immutable settings for reading topics, either as a stream from {@link io.tidemark.client.Consumer} or into a {@link Table}, the in-memory view of each key's latest value.
+ * Immutable settings for reading topics, either as a stream from {@link
+ * io.tidemark.client.Consumer} or into a {@link Table}, the in-memory view of each key's latest
+ * value.
  *
  * <p>The defaults come from {@code tidemark.consumer}, and each {@code with} method returns a
  * modified copy. An invalid value causes an {@link IllegalArgumentException} that names the setting

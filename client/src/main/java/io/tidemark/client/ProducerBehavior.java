@@ -7,7 +7,8 @@ import akka.actor.typed.PostStop;
 import akka.actor.typed.javadsl.Behaviors;
 
 /**
- * Wraps a {@link Producer} in an actor, for applications that prefer actor messages to {@code CompletionStage}s.
+ * Wraps a {@link Producer} in an actor, for applications that prefer actor messages to {@code
+ * CompletionStage}s.
  *
  * <pre>{@code
  * ActorRef<ProducerBehavior.Command<String, String>> producer =

@@ -5,7 +5,8 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Describes one fast failover, in which a failed node lost its lease and was removed from the Akka cluster, so that other nodes could take over its sharded entities.
+ * Describes one fast failover, in which a failed node lost its lease and was removed from the Akka
+ * cluster, so that other nodes could take over its sharded entities.
  */
 @DoNotInherit
 public interface Failover {

@@ -7,7 +7,8 @@ import java.util.List;
 
 /**
  * A live, thread-safe view of the entity failovers that a node has observed since it started, for
- * metrics and dashboards. It stays empty unless the application has enabled fast failover with {@code entity-failover.conf}.
+ * metrics and dashboards. It stays empty unless the application has enabled fast failover with
+ * {@code entity-failover.conf}.
  */
 public final class Failovers {
   private final FailoverHistory log;

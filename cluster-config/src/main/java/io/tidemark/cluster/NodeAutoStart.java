@@ -9,8 +9,9 @@ import io.tidemark.internal.text.EscapingLogger;
 import org.slf4j.Logger;
 
 /**
- * Starts the Tidemark node while its actor system is being created, unless {@code tidemark.auto-start} is off or the actor system appears to belong to a unit test. {@code tidemark-node.conf} lists this
- * class among Akka's library extensions.
+ * Starts the Tidemark node while its actor system is being created, unless {@code
+ * tidemark.auto-start} is off or the actor system appears to belong to a unit test. {@code
+ * tidemark-node.conf} lists this class among Akka's library extensions.
  *
  * <p>The other nodes need this node's vote and replicas even if the application never uses Tidemark
  * here, so the start cannot wait for the first use.

@@ -23,8 +23,9 @@ import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 
 /**
- * The Akka extension that runs a Tidemark node, which acts as a broker and, if it is one of the voters, takes part in the controller quorum. The actor system must be a member of an Akka cluster, or be about to join one.
- * This class is thread-safe.
+ * The Akka extension that runs a Tidemark node, which acts as a broker and, if it is one of the
+ * voters, takes part in the controller quorum. The actor system must be a member of an Akka
+ * cluster, or be about to join one. This class is thread-safe.
  *
  * <pre>{@code
  * Tidemark node = Tidemark.get(system);

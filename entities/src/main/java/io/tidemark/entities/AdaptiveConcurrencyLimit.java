@@ -5,8 +5,9 @@ package io.tidemark.entities;
  * have in flight to entities at a time.
  *
  * <p>Too few requests leave the entities idle, while too many wait in mailboxes, where they can no
- * longer be rejected. Like TCP Vegas, this class compares the current latency with the latency measured under light load, treats the difference as queueing time, and adjusts the limit to keep that time short. All
- * times are monotonic nanoseconds.
+ * longer be rejected. Like TCP Vegas, this class compares the current latency with the latency
+ * measured under light load, treats the difference as queueing time, and adjusts the limit to keep
+ * that time short. All times are monotonic nanoseconds.
  */
 final class AdaptiveConcurrencyLimit {
   private static final int MIN = 16;

@@ -17,8 +17,8 @@ import java.util.Set;
  * <p>A request in an overloaded entity's mailbox still runs after its caller has given up. Requests
  * beyond the current limit on requests in flight ({@link AdaptiveConcurrencyLimit}) therefore wait
  * here, on the caller's node, and are rejected when a reply could no longer arrive in time.
- * Entities are served round-robin, so one entity's backlog does not hold up the requests to other entities. All times are
- * monotonic nanoseconds.
+ * Entities are served round-robin, so one entity's backlog does not hold up the requests to other
+ * entities. All times are monotonic nanoseconds.
  *
  * <p>Invariant: each request is either started or rejected, exactly once, and the requests to one
  * entity start in the order in which they were added.

@@ -57,9 +57,10 @@ import java.util.function.Predicate;
  * {@code current} includes all writes that were acknowledged before it started, and then completes.
  * The other queries keep emitting new events.
  *
- * <p>Queries by tag and by slices also emit deleted events until compaction has removed them, but never the events of an entity that was erased with {@link ReplicatedJournal#purge}. They start from {@code NoOffset} or a
- * {@link JournalOffset}. They throw an {@link IllegalArgumentException} for other kinds of offset,
- * and for an offset that does not cover all requested slices.
+ * <p>Queries by tag and by slices also emit deleted events until compaction has removed them, but
+ * never the events of an entity that was erased with {@link ReplicatedJournal#purge}. They start
+ * from {@code NoOffset} or a {@link JournalOffset}. They throw an {@link IllegalArgumentException}
+ * for other kinds of offset, and for an offset that does not cover all requested slices.
  */
 public final class JournalQueries
     implements ReadJournal,

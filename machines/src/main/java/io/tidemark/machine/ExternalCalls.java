@@ -16,11 +16,14 @@ import java.util.function.Function;
  * machines.init(ORDER, ExternalCalls.on(Charge.class, payments::charge).on(Annul.class, payments::annul));
  * }</pre>
  *
- * <p>A function runs on the leader's node after the {@link Effect} that requested the call is committed, on a different thread from the state machine's handlers. An attempt fails if the function throws, returns a failed stage or times out. The
- * {@link RetryPolicy} that was registered with the function then decides whether the call is
- * retried, or the state machine's {@linkplain MachineType#onFailure failure handler} runs.
+ * <p>A function runs on the leader's node after the {@link Effect} that requested the call is
+ * committed, on a different thread from the state machine's handlers. An attempt fails if the
+ * function throws, returns a failed stage or times out. The {@link RetryPolicy} that was registered
+ * with the function then decides whether the call is retried, or the state machine's {@linkplain
+ * MachineType#onFailure failure handler} runs.
  *
- * <p>A function that blocks is not interrupted at its timeout. It counts against the policy's concurrency limit until it returns, and the call's next attempt on that node waits until then.
+ * <p>A function that blocks is not interrupted at its timeout. It counts against the policy's
+ * concurrency limit until it returns, and the call's next attempt on that node waits until then.
  */
 @ApiMayChange
 public sealed interface ExternalCalls {

@@ -21,12 +21,12 @@ import java.util.function.IntUnaryOperator;
  * Lists, retries and discards the failed timers, messages and external calls of one state machine
  * type. Obtain it from {@link Machines#parkedWork}.
  *
- * <p>When a timer, a received message, an external call or the handler of a message's or call's result fails, there is no
- * caller to report the failure to. Tidemark therefore <em>parks</em> the work: it stays in the log,
- * and the leader retries it with a backoff that grows from a second to a minute. A new leader
- * retries it immediately. External calls are instead retried as their {@link RetryPolicy} says, and
- * keep their backoff and attempt count across failovers. The work remains until it succeeds, its
- * state machine cancels or replaces it, or you discard it.
+ * <p>When a timer, a received message, an external call or the handler of a message's or call's
+ * result fails, there is no caller to report the failure to. Tidemark therefore <em>parks</em> the
+ * work: it stays in the log, and the leader retries it with a backoff that grows from a second to a
+ * minute. A new leader retries it immediately. External calls are instead retried as their {@link
+ * RetryPolicy} says, and keep their backoff and attempt count across failovers. The work remains
+ * until it succeeds, its state machine cancels or replaces it, or you discard it.
  *
  * <p>This class is thread-safe. Its stages fail with a {@link MachineException}, for example when a
  * partition does not answer within {@code tidemark.client.api-timeout}.

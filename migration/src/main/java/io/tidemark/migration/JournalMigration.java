@@ -33,12 +33,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies events, latest snapshots and durable state from one Akka Persistence journal to another, and verifies that
- * both journals are equal. Most users run it through {@link MigrationCommand}, as described in
- * docs/how-to/journal-migration.md.
+ * Copies events, latest snapshots and durable state from one Akka Persistence journal to another,
+ * and verifies that both journals are equal. Most users run it through {@link MigrationCommand}, as
+ * described in docs/how-to/journal-migration.md.
  *
  * <p>To keep the downtime short, call {@link #catchUp()} while the application is still writing to
- * the source. Then stop the application, and call {@link #finish()}. The source's events, snapshots and states are never changed, but by default the source rejects further writes once the migration has finished. After an interruption, create a new instance, which copies only what is missing.
+ * the source. Then stop the application, and call {@link #finish()}. The source's events, snapshots
+ * and states are never changed, but by default the source rejects further writes once the migration
+ * has finished. After an interruption, create a new instance, which copies only what is missing.
  *
  * <p>The returned stages fail with a {@link JournalException}. This class is thread-safe:
  * concurrent calls run one at a time.

@@ -8,8 +8,10 @@ import java.util.Optional;
 /**
  * Decides whether a node starts together with its actor system. An application's unit tests often
  * load the production {@code application.conf}, and must not open a data directory or wait for
- * voters. Unless {@code tidemark.auto-start} is explicitly {@code on} or {@code off}, this class therefore skips the start in such tests. It recognizes them by an in-memory or test persistence plugin, by an {@code
- * akka.actor.provider} other than {@code cluster}, or by an Akka test kit on the call stack.
+ * voters. Unless {@code tidemark.auto-start} is explicitly {@code on} or {@code off}, this class
+ * therefore skips the start in such tests. It recognizes them by an in-memory or test persistence
+ * plugin, by an {@code akka.actor.provider} other than {@code cluster}, or by an Akka test kit on
+ * the call stack.
  */
 public final class AutoStartPolicy {
   private AutoStartPolicy() {}

@@ -14,7 +14,8 @@ import java.util.UUID;
 
 /**
  * Holds a node's latest committed cluster metadata and the address of the active controller, so
- * that any thread can read them without asking an actor. It also tells registered listeners ({@link NodeObserver}) about new metadata and crashed peers. This class is thread-safe.
+ * that any thread can read them without asking an actor. It also tells registered listeners ({@link
+ * NodeObserver}) about new metadata and crashed peers. This class is thread-safe.
  */
 public final class NodeMetadataCache {
   /**

@@ -41,7 +41,8 @@ import java.util.UUID;
  *     that stores no data
  * @param voters the Akka addresses ({@code host:port}) of the controller quorum's initial voters;
  *     later changes of the voters are recorded in the cluster metadata
- * @param bootstrap whether the voters form the quorum by themselves at the cluster's first start, or wait for an operator to create it
+ * @param bootstrap whether the voters form the quorum by themselves at the cluster's first start,
+ *     or wait for an operator to create it
  * @param journal the configuration path of the local journal plugin, which stores the partitions'
  *     logs
  * @param throttledRate the limit, in bytes per second, on replication to replicas outside the ISR,
@@ -49,7 +50,8 @@ import java.util.UUID;
  * @param reassignmentRate the limit, in bytes per second, on copying replicas that are being moved
  *     to this node; 0 for no limit
  * @param maxDiskUsagePercent the disk usage above which no replica is moved to this node
- * @param maxMessageBytes the smaller of the two maximum frame sizes (ordinary and large) of Artery, Akka's remoting transport
+ * @param maxMessageBytes the smaller of the two maximum frame sizes (ordinary and large) of Artery,
+ *     Akka's remoting transport
  * @param compressesHeaders whether Artery compresses actor references or manifests
  * @param archive the settings for copying records to the object store, or null if no object store
  *     is configured

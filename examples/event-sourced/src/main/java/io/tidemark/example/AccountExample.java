@@ -24,7 +24,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
-/** Shows how to use Tidemark's local journal without a cluster. It recovers an event-sourced bank account from the given storage directory, deposits and withdraws money, and prints the events that remain in the journal. */
+/**
+ * Shows how to use Tidemark's local journal without a cluster. It recovers an event-sourced bank
+ * account from the given storage directory, deposits and withdraws money, and prints the events
+ * that remain in the journal.
+ */
 public final class AccountExample {
   private static final String NUMBER = "4711";
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -13,8 +13,9 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>{@link KafkaConnectionLoop} reserves each request's estimated size here, and postpones a
  * request that does not fit. The reservation lasts until the request completes (but at most ten
- * minutes), even if the client disconnects, because the work continues. Requests that need more than a quarter of the node's memory pool for requests are counted separately and run one at a time, so that they cannot use up the memory of ordinary
- * requests.
+ * minutes), even if the client disconnects, because the work continues. Requests that need more
+ * than a quarter of the node's memory pool for requests are counted separately and run one at a
+ * time, so that they cannot use up the memory of ordinary requests.
  */
 final class KafkaRequestMemoryLimiter {
   /**

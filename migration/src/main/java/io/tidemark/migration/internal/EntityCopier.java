@@ -62,10 +62,12 @@ final class EntityCopier {
   }
 
   /**
-   * Copies an entity's snapshot, durable state and deletions, and notes which events are still missing.
+   * Copies an entity's snapshot, durable state and deletions, and notes which events are still
+   * missing.
    *
    * @param deletedTo the target is known to have no events up to this number
-   * @param onRemoval runs before the entity is removed from the target because the source's history no longer continues the copy
+   * @param onRemoval runs before the entity is removed from the target because the source's history
+   *     no longer continues the copy
    */
   void begin(String id, long deletedTo, Runnable onRemoval) {
     long end = endOf(id);

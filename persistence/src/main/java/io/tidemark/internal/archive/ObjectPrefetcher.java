@@ -16,9 +16,9 @@ import java.util.concurrent.Executor;
  * parallel. Otherwise, restoring or merging many small objects would wait for the store's latency
  * once per object.
  *
- * <p>Objects with up to 4 MiB of records are downloaded completely. Of a larger object, only the metadata at its end is
- * downloaded, which includes the index of its record batches. The number of requests and the bytes
- * in flight are bounded. This class is not thread-safe.
+ * <p>Objects with up to 4 MiB of records are downloaded completely. Of a larger object, only the
+ * metadata at its end is downloaded, which includes the index of its record batches. The number of
+ * requests and the bytes in flight are bounded. This class is not thread-safe.
  */
 public final class ObjectPrefetcher {
   private static final int MAX_REQUESTS = 16;

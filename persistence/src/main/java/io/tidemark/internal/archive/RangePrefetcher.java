@@ -15,10 +15,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
 /**
- * Reads a backup's objects of more than 4 MiB one byte range at a time, while the following ranges and the
- * indexes of the following objects are already being downloaded. With one request at a time, the
- * latency of a distant store would set the speed of a restore. {@link ObjectPrefetcher} does the
- * same for smaller objects.
+ * Reads a backup's objects of more than 4 MiB one byte range at a time, while the following ranges
+ * and the indexes of the following objects are already being downloaded. With one request at a
+ * time, the latency of a distant store would set the speed of a restore. {@link ObjectPrefetcher}
+ * does the same for smaller objects.
  *
  * <p>Invariant: the ranges that are read ahead count towards the node's memory budget, and none is
  * requested unless the budget has room. This class is not thread-safe.

@@ -23,8 +23,9 @@ import java.util.function.Supplier;
  * exist only in the object store (KIP-405).
  *
  * <p>Any replica can do so without asking the leader, because it finds the right objects by
- * comparing its own leader epochs with the epochs and offsets in the objects' names. If an object has been merged into
- * another one meanwhile, the read is retried with a new listing. No method blocks.
+ * comparing its own leader epochs with the epochs and offsets in the objects' names. If an object
+ * has been merged into another one meanwhile, the read is retried with a new listing. No method
+ * blocks.
  */
 public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
   private static final int NAME_BYTES = 100;

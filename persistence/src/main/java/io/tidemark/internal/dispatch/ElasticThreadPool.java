@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 /**
  * Runs application code, such as handlers, serializers and callbacks, which may block at any time.
  * A fixed pool could deadlock if all its threads waited for results that it has yet to deliver.
- * This pool keeps a small, fixed number of threads working, and adds one for each blocked thread, up to {@link
- * #MAX_THREADS}.
+ * This pool keeps a small, fixed number of threads working, and adds one for each blocked thread,
+ * up to {@link #MAX_THREADS}.
  *
  * <p>Tasks are submitted to a {@link TaskQueue}, also called a lane. The queues are served in turn
  * and each has a thread limit, so that one cannot starve the others. Callers must limit how many

@@ -48,8 +48,8 @@ import org.slf4j.Logger;
 
 /**
  * The Akka extension that owns a node's storage directory, with its open logs, snapshot files,
- * writer threads and the background check for damaged files. A directory can have only one owner, so all journal and
- * snapshot store plugins of an actor system share this instance.
+ * writer threads and the background check for damaged files. A directory can have only one owner,
+ * so all journal and snapshot store plugins of an actor system share this instance.
  *
  * <p>It opens the directory on first use, and closes it when the actor system has terminated. It
  * records a clean shutdown only if everything has been flushed, because the next start concludes

@@ -22,7 +22,8 @@ import java.util.OptionalInt;
  *     actor system terminates
  * @param brokerId {@code tidemark.broker.id}, empty when it is not set
  * @param minFreeBytes free disk space that producers must not use
- * @param writeBufferBytes the memory outside the heap in which events are serialized before they are written
+ * @param writeBufferBytes the memory outside the heap in which events are serialized before they
+ *     are written
  * @param writeAheadBytes the size of each of the two write-ahead files of a journal writer thread
  * @param scrubInterval time in which the background check for damage reads every log and snapshot
  *     once

@@ -12,7 +12,8 @@ import java.util.stream.LongStream;
  * The part of a {@link LogState} that locates the log's compacted (cleaned) batches, and tracks the
  * compaction pass in progress. It is immutable.
  *
- * <p>Compaction does not rewrite files in place. A pass appends the surviving batches to the local journal as new events, and its last event switches reads over to them. The events with the old
+ * <p>Compaction does not rewrite files in place. A pass appends the surviving batches to the local
+ * journal as new events, and its last event switches reads over to them. The events with the old
  * batches can then be deleted.
  *
  * <p>Invariant: reads see the result of a completed pass, never a partial one, even after a crash.

@@ -23,9 +23,9 @@ import java.util.List;
 
 /**
  * The event-sourced state of one replica's log: its offsets, leader epochs, producers and
- * transactions, and an index of where its batches are in the local journal. It results from applying the
- * log's {@link LogEvent}s, and contains everything that replication needs to make decisions without
- * reading the disk.
+ * transactions, and an index of where its batches are in the local journal. It results from
+ * applying the log's {@link LogEvent}s, and contains everything that replication needs to make
+ * decisions without reading the disk.
  *
  * <p>The state is immutable, so other threads can use it to read records while the log changes.
  *

@@ -14,8 +14,9 @@ import java.util.function.Predicate;
  * compression codec.
  *
  * <p>Invariant: the offset ranges of the new batches cover every offset of the old ones, with the
- * same leader epochs, so a gap between batches always means lost data. Compaction keeps a transaction's records only if the transaction has committed, so it clears the transactional flag on all batches except commit and abort
- * markers.
+ * same leader epochs, so a gap between batches always means lost data. Compaction keeps a
+ * transaction's records only if the transaction has committed, so it clears the transactional flag
+ * on all batches except commit and abort markers.
  */
 public final class BatchRewriter {
   /** The maximum number of offsets in one batch. */

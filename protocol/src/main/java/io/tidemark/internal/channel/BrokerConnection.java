@@ -28,9 +28,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * A client's TCP connection to one broker's client port, which serves Tidemark's clients outside of
  * the Akka cluster. This class is thread-safe.
  *
- * <p>Requests are queued in order until Tidemark's handshake, which negotiates the protocol version and any authentication, has finished. Each request carries a correlation ID,
- * so that the broker may respond in any order. When the connection closes, all pending requests
- * fail, and the owner must create a new instance to reconnect.
+ * <p>Requests are queued in order until Tidemark's handshake, which negotiates the protocol version
+ * and any authentication, has finished. Each request carries a correlation ID, so that the broker
+ * may respond in any order. When the connection closes, all pending requests fail, and the owner
+ * must create a new instance to reconnect.
  */
 public final class BrokerConnection {
   /** Longer than a broker takes for any answer. */

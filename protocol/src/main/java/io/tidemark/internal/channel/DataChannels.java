@@ -47,7 +47,8 @@ import scala.concurrent.ExecutionContextExecutor;
  * <p>A request is addressed to a node, which finds the replica by the request's partition. Each
  * node that runs a broker listens on a data port, and other nodes connect when they have a request
  * for it. Without a connection, messages fall back to Artery (see {@link NodeRoute}). They always
- * use Artery if {@code tidemark.data-connections} is off, if Artery does not run over TCP, or if Artery's {@code test-mode} is on, because injected network faults must affect every message.
+ * use Artery if {@code tidemark.data-connections} is off, if Artery does not run over TCP, or if
+ * Artery's {@code test-mode} is on, because injected network faults must affect every message.
  *
  * <p>Invariant: a peer cannot use a connection to reach arbitrary actors. A request is delivered
  * only to a replica, and only if its reply goes back to that peer. A reply is delivered only to an

@@ -17,9 +17,10 @@ import java.nio.ByteBuffer;
  * Starts TCP proxies in front of Akka's remoting port (Artery) and the node's HTTP server, so that
  * unauthenticated peers cannot exhaust the node's memory by opening connections.
  *
- * <p>A proxy limits the number of connections, and the time that a peer may take to complete the TLS handshake (Artery) or to send its first request's headers (HTTP). The server behind
- * the proxy listens only on the loopback address, so other hosts cannot bypass the proxy. The proxy
- * for Artery requires TLS, and runs only if {@code tidemark.ports.artery} enables it.
+ * <p>A proxy limits the number of connections, and the time that a peer may take to complete the
+ * TLS handshake (Artery) or to send its first request's headers (HTTP). The server behind the proxy
+ * listens only on the loopback address, so other hosts cannot bypass the proxy. The proxy for
+ * Artery requires TLS, and runs only if {@code tidemark.ports.artery} enables it.
  */
 public final class LimitingProxies {
   /** Larger than the limit for Tidemark's handshake, because browsers send cookies. */

@@ -14,9 +14,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * thread-safe.
  *
  * <p>Requests in progress free their memory when the broker responds, so the port just stops
- * reading from a principal whose requests take too much memory. Partly received requests and unread responses are
- * different, because a stalled client could hold them forever. When these exceed the limit, the
- * principal that holds the most loses its largest connection.
+ * reading from a principal whose requests take too much memory. Partly received requests and unread
+ * responses are different, because a stalled client could hold them forever. When these exceed the
+ * limit, the principal that holds the most loses its largest connection.
  */
 public final class ClientMemoryLimiter {
   /** A connection. */

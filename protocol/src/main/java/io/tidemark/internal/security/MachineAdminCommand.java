@@ -11,9 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A command that administers state machines, for example by discarding a timer whose command keeps failing, or by taking a lock from its holder. Such commands travel in the same
- * batches as the application's commands, so the broker's access check ({@link RequestGate}) has to
- * look into each batch to authorize and audit them.
+ * A command that administers state machines, for example by discarding a timer whose command keeps
+ * failing, or by taking a lock from its holder. Such commands travel in the same batches as the
+ * application's commands, so the broker's access check ({@link RequestGate}) has to look into each
+ * batch to authorize and audit them.
  *
  * @param action the name under which the command's class is serialized
  */

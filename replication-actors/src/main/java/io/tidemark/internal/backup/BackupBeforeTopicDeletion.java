@@ -26,7 +26,8 @@ import java.util.function.Supplier;
  *
  * <p>The active controller answers the deletion request with a retriable error, and each retry
  * advances the work: find the partitions' end offsets, have them uploaded, take a backup, and
- * finally delete. If this work stalls or keeps failing, the controller refuses the deletion with an error that is not retriable.
+ * finally delete. If this work stalls or keeps failing, the controller refuses the deletion with an
+ * error that is not retriable.
  *
  * <p>Invariant: a topic that this cluster currently backs up is deleted only when a complete backup
  * has the records up to the last stable offsets that its leaders reported when the deletion was

@@ -10,7 +10,9 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.replica.model.PartitionView;
 
 /**
- * An action, such as contacting the controller or deleting a log, that {@code BrokerCore} returns for its actor to execute, because the core performs no I/O itself. Effects must be executed in order.
+ * An action, such as contacting the controller or deleting a log, that {@code BrokerCore} returns
+ * for its actor to execute, because the core performs no I/O itself. Effects must be executed in
+ * order.
  */
 public sealed interface BrokerEffect {
   /** An action on the files of a replica, or for their repair. */

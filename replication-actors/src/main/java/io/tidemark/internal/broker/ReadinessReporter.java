@@ -12,8 +12,8 @@ import java.util.Optional;
 
 /**
  * Produces the log lines that tell an operator when this node is ready, which means that it is
- * registered, is not fenced, and has all its replicas in sync, except those whose logs have failed. Afterwards, it reports when
- * this node is fenced and when other nodes stop or return.
+ * registered, is not fenced, and has all its replicas in sync, except those whose logs have failed.
+ * Afterwards, it reports when this node is fenced and when other nodes stop or return.
  */
 final class ReadinessReporter {
   /** Collects changes for this time, so that nodes that start together are reported together. */

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
  * controller may delete.
  *
  * <p>Another cluster that is restoring a backup writes a marker called a pin, so that the backup
- * does not expire halfway through. And each node stores its configured backup retention period, of which the
- * longest applies, so that a mistyped setting on one node deletes nothing.
+ * does not expire halfway through. And each node stores its configured backup retention period, of
+ * which the longest applies, so that a mistyped setting on one node deletes nothing.
  */
 public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
   private static final Pattern PIN = Pattern.compile(".*_(\\d{1,18})_(\\d{1,18})");

@@ -8,14 +8,16 @@ import io.tidemark.internal.protocol.controller.MedianTime;
 import java.util.Optional;
 
 /**
- * Maintains a node's estimate of the agreed time, the median of all nodes' wall clocks, which retention and timers with a wall-clock deadline use so that one wrong clock does no damage. It supplies the local clock
- * reading for each heartbeat, and follows the median in the controller's response ({@link
- * ClockMedianTracker}).
+ * Maintains a node's estimate of the agreed time, the median of all nodes' wall clocks, which
+ * retention and timers with a wall-clock deadline use so that one wrong clock does no damage. It
+ * supplies the local clock reading for each heartbeat, and follows the median in the controller's
+ * response ({@link ClockMedianTracker}).
  *
- * <p>Like NTP, it normally accepts a sudden jump of the median only after the jump has persisted for 5 seconds, or for a minute if a single clock jumps ahead. This filters out delayed responses, and brief clock errors in a cluster of one node.
- * A median of several clocks is accepted at once, however, if the previous estimate was not
- * confirmed by several clocks. The class reads no clock itself: each {@code now} is monotonic time
- * in nanoseconds.
+ * <p>Like NTP, it normally accepts a sudden jump of the median only after the jump has persisted
+ * for 5 seconds, or for a minute if a single clock jumps ahead. This filters out delayed responses,
+ * and brief clock errors in a cluster of one node. A median of several clocks is accepted at once,
+ * however, if the previous estimate was not confirmed by several clocks. The class reads no clock
+ * itself: each {@code now} is monotonic time in nanoseconds.
  */
 public final class AgreedClock {
   private static final long JUMP_NANOS = 5_000_000_000L;

@@ -11,9 +11,10 @@ import java.util.function.Function;
  * Keeps the log of a consumer group or transaction coordinator short, so that replaying it after a
  * failover stays fast.
  *
- * <p>The log is not compacted. Instead, when it has reached a minimum size and has doubled since the last rewrite, the current state of every key (a
- * group ID or transactional ID) is appended again, spread over several batches. Everything before
- * the first of these batches, the cut-off offset, can then be deleted.
+ * <p>The log is not compacted. Instead, when it has reached a minimum size and has doubled since
+ * the last rewrite, the current state of every key (a group ID or transactional ID) is appended
+ * again, spread over several batches. Everything before the first of these batches, the cut-off
+ * offset, can then be deleted.
  *
  * <p>Invariant: every existing key with records before the cut-off offset is rewritten, because the
  * keys are listed at the moment when the batch at that offset is built.

@@ -21,7 +21,8 @@ import java.util.UUID;
  * @param shuttingDown whether it is handing over its leaderships; it gets no new ones until it
  *     registers again
  * @param interrupted whether it was fenced since it registered
- * @param expired whether it was last fenced because its heartbeats had stopped for {@code tidemark.controller.session-timeout}
+ * @param expired whether it was last fenced because its heartbeats had stopped for {@code
+ *     tidemark.controller.session-timeout}
  * @param kafkaAddress {@code host:port} for Kafka's clients, or empty if the broker has no listener
  *     for them
  * @param clientPort the port for Tidemark's clients, on the host of its address; 0 for none

@@ -16,8 +16,8 @@ import java.util.Set;
  * <p>The cluster ID keeps out the nodes of other clusters, as in KIP-595. But a clone, such as a
  * staging node started from a snapshot of a production disk, has the same IDs as a node that has
  * legitimately moved to a new address. This check accepts a move only if at least half of the
- * peer's configured voter addresses belong to this node's configured voters or to registered brokers, and the original no longer appears
- * to run at the old address.
+ * peer's configured voter addresses belong to this node's configured voters or to registered
+ * brokers, and the original no longer appears to run at the old address.
  *
  * @param image this node's committed metadata
  * @param metAt the address from which the quorum last accepted a message of each broker. The
@@ -26,7 +26,8 @@ import java.util.Set;
  * @param works whether this node's quorum has recently committed a record. Only then can the
  *     metadata be trusted to show whether the original node still runs
  * @param isVouched whether this node, if it is new, may join the peer's cluster although their
- *     configured voters differ, because most of the other voters in its own settings are in that cluster or in none yet
+ *     configured voters differ, because most of the other voters in its own settings are in that
+ *     cluster or in none yet
  */
 public record ClusterIdentityCheck(
     NodeIdentity self,

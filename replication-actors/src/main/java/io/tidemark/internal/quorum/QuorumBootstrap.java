@@ -17,7 +17,8 @@ import java.util.Map;
  * asks the configured voters. If any of them knows an existing quorum, the node adopts that
  * quorum's voters. A new quorum is formed only if all configured voters report empty directories,
  * or an operator confirms that there never was one. A node that is the only configured voter has
- * nobody to ask, so it first waits, by default for two seconds, for an existing cluster to contact it.
+ * nobody to ask, so it first waits, by default for two seconds, for an existing cluster to contact
+ * it.
  *
  * <p>Invariant: a node with a wiped disk, which has forgotten its votes, cannot vote a second time
  * in an epoch. Its new directory has a new ID, whereas the voters that it adopts still list the old

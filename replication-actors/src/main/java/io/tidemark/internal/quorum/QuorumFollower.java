@@ -27,7 +27,8 @@ import java.util.function.Consumer;
  * has deleted the records that it needs. It also tracks the fetch timeout, after which a voter
  * starts an election.
  *
- * <p>Invariant: committed records are never truncated. If a leader demands that, the member reports a fatal error and stops taking part in the quorum.
+ * <p>Invariant: committed records are never truncated. If a leader demands that, the member reports
+ * a fatal error and stops taking part in the quorum.
  */
 final class QuorumFollower {
   private final FollowerCore core;

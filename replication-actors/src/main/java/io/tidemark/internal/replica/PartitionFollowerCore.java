@@ -22,7 +22,9 @@ import java.util.function.Supplier;
  * The follower role of a partition replica during one leader epoch. {@link FollowerCore}, which the
  * controller quorum also uses, copies the leader's log. This class adds what only partitions need:
  * it enables throttling while the replica is out of sync, serves consumers that read from this
- * follower (KIP-392), and pauses copying while less than {@code tidemark.storage.min-free-space} is free on the disk. Tidemark's internal topics are exempt from that pause until only the space that the node reserves for snapshots and deletions is left.
+ * follower (KIP-392), and pauses copying while less than {@code tidemark.storage.min-free-space} is
+ * free on the disk. Tidemark's internal topics are exempt from that pause until only the space that
+ * the node reserves for snapshots and deletions is left.
  */
 final class PartitionFollowerCore implements ReplicaRole.Active {
   private static final long FULL_DISK_PAUSE_NANOS = 1_000_000_000;

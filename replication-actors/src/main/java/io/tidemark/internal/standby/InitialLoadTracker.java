@@ -17,7 +17,9 @@ import java.util.function.ToLongFunction;
  * <p>Each partition must be applied up to the log end offset that it had when its replica was first
  * seen in sync. The high watermark is no suitable target, because it is briefly too low after a
  * start. The node does not wait for a partition whose local replica is out of sync or whose ISR is
- * below its minimum size, and it stops waiting for a partition that makes no progress for five minutes, or for ten seconds if the application has not started the partition's state machine type.
+ * below its minimum size, and it stops waiting for a partition that makes no progress for five
+ * minutes, or for ten seconds if the application has not started the partition's state machine
+ * type.
  */
 public final class InitialLoadTracker {
   /**

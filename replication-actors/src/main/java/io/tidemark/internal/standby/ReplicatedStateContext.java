@@ -14,7 +14,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Gives a {@code ReplicatedState}, the in-memory state and logic of one replica of a partition that stores state machines or the replicated journal, access to the clock, the local log and the rest of the cluster.
+ * Gives a {@code ReplicatedState}, the in-memory state and logic of one replica of a partition that
+ * stores state machines or the replicated journal, access to the clock, the local log and the rest
+ * of the cluster.
  *
  * <p>A replicated state runs on a single thread and performs no I/O of its own, so that the same
  * code can run in a deterministic simulation. It uses this interface to read older records, contact

@@ -9,11 +9,11 @@ import java.util.Map;
 
 /**
  * Defines and applies the bookkeeping records that share a partition's log with the records of a
- * state machine type or the replicated journal. They store what must survive a failover besides the state itself:
- * client sessions, the declared version of the state machine type that all replicas have reached, and the
- * {@link RevisionMapping}, which turns offsets into revision numbers, such as the fencing tokens of locks, that keep increasing even after
- * data loss. The keys of these records begin with two zero bytes and a letter, which keeps them
- * apart from the state's own keys.
+ * state machine type or the replicated journal. They store what must survive a failover besides the
+ * state itself: client sessions, the declared version of the state machine type that all replicas
+ * have reached, and the {@link RevisionMapping}, which turns offsets into revision numbers, such as
+ * the fencing tokens of locks, that keep increasing even after data loss. The keys of these records
+ * begin with two zero bytes and a letter, which keeps them apart from the state's own keys.
  */
 public final class StandbyRuntimeRecords {
   private static final byte MARKER = 'l';

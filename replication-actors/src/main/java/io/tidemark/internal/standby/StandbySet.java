@@ -17,8 +17,9 @@ import java.util.Set;
  * replica that it has, once the application has started that state machine type or journal on this
  * node.
  *
- * <p>This class passes on only the metadata changes that concern a standby, because the standby's mailbox grows while an application handler blocks. It also tracks which standbys have
- * caught up with their logs, so that the controller can prefer them as leaders.
+ * <p>This class passes on only the metadata changes that concern a standby, because the standby's
+ * mailbox grows while an application handler blocks. It also tracks which standbys have caught up
+ * with their logs, so that the controller can prefer them as leaders.
  */
 public final class StandbySet {
   private static final long LOADED_NANOS = 3_000_000_000L;

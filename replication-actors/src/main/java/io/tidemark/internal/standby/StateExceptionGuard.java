@@ -13,7 +13,8 @@ import java.util.function.IntConsumer;
  *
  * <p>A command may throw after it has appended records, so the leader must drop its uncommitted
  * changes and resume from the committed state, and clients retry their commands. This class
- * remembers the failed command and answers its retry with an error. Otherwise that command would make the leader drop its uncommitted changes again and again.
+ * remembers the failed command and answers its retry with an error. Otherwise that command would
+ * make the leader drop its uncommitted changes again and again.
  */
 final class StateExceptionGuard {
   /** How many failed commands are remembered. A forgotten command merely throws once more. */

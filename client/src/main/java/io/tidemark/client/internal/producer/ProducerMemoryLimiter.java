@@ -10,8 +10,9 @@ import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
  * Enforces a producer's {@code buffer-memory} across all its topics. Each record reserves its size
- * when the application passes it to the producer, and releases that memory when its result is delivered. Closing the producer can therefore
- * wait for all records by waiting until nothing is reserved. This class is thread-safe.
+ * when the application passes it to the producer, and releases that memory when its result is
+ * delivered. Closing the producer can therefore wait for all records by waiting until nothing is
+ * reserved. This class is thread-safe.
  */
 public final class ProducerMemoryLimiter {
   private record Waiter(long bytes, CompletableFuture<Boolean> granted) {}

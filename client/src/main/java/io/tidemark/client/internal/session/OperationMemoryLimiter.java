@@ -11,8 +11,9 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * of a state machine type or of the replicated journal), from their submission until their
  * callbacks start. This class is thread-safe.
  *
- * <p>The commands and the queries of each partition count as separate queues, although partitions share queues in a topic with more than 64 partitions. When memory runs short, new requests for the
- * largest queue are rejected first. An unavailable partition, or a flood of queries, therefore
+ * <p>The commands and the queries of each partition count as separate queues, although partitions
+ * share queues in a topic with more than 64 partitions. When memory runs short, new requests for
+ * the largest queue are rejected first. An unavailable partition, or a flood of queries, therefore
  * leaves room for the others.
  */
 final class OperationMemoryLimiter {

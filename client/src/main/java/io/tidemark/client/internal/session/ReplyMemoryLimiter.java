@@ -8,12 +8,12 @@ import java.util.concurrent.atomic.AtomicInteger;
  * SessionClient} (the client of a state machine type or of the replicated journal). This class is
  * thread-safe.
  *
- * <p>The client stops sending requests when the waiting replies take at least 4 MiB and their memory pool has no room for as much again. That can deadlock,
- * because a callback may be blocked in {@code join()} on a request that the client has not sent. So
- * if requests that callbacks have made are pending, and no memory is freed for one second, the
- * client sends again. If the waiting replies then reach 32 MiB, it drops further replies of 512
- * bytes or more, and their requests fail with a timeout. A reply is not dropped while the callback
- * that requested it is still running.
+ * <p>The client stops sending requests when the waiting replies take at least 4 MiB and their
+ * memory pool has no room for as much again. That can deadlock, because a callback may be blocked
+ * in {@code join()} on a request that the client has not sent. So if requests that callbacks have
+ * made are pending, and no memory is freed for one second, the client sends again. If the waiting
+ * replies then reach 32 MiB, it drops further replies of 512 bytes or more, and their requests fail
+ * with a timeout. A reply is not dropped while the callback that requested it is still running.
  */
 final class ReplyMemoryLimiter {
   static final String REASON =

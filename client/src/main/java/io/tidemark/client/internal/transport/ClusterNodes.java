@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The entry point through which a client's producers, consumers and admin operations reach brokers.
  * Requests that any broker can answer, such as topic lookups, rotate through the bootstrap
- * addresses and avoid a broker for ten seconds after it has failed to respond. Other requests go to the address
- * that the caller gives.
+ * addresses and avoid a broker for ten seconds after it has failed to respond. Other requests go to
+ * the address that the caller gives.
  */
 public final class ClusterNodes {
 

@@ -45,7 +45,9 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Gives a node access to one replicated journal, the topic in which Akka Persistence entities store their events, snapshots and durable state. The persistence plugins go through this class, so that they need not know which nodes hold an entity's partition.
+ * Gives a node access to one replicated journal, the topic in which Akka Persistence entities store
+ * their events, snapshots and durable state. The persistence plugins go through this class, so that
+ * they need not know which nodes hold an entity's partition.
  *
  * <p>It sends writes, such as appends and deletions, to the partition leaders, reads records from a
  * local replica where possible, and limits the memory of concurrent reads. {@link #host} also
@@ -61,7 +63,10 @@ public final class NodeJournal implements JournalPartitions {
    */
   private static final int PAGE_BYTES = 256 << 10;
 
-  /** Gives projections a day to read a deleted event, and makes erased data due for compaction after a week. */
+  /**
+   * Gives projections a day to read a deleted event, and makes erased data due for compaction after
+   * a week.
+   */
   private static final Map<String, String> CONFIGS =
       Map.of(
           TopicConfig.MIN_COMPACTION_LAG, "" + Duration.ofDays(1).toMillis(),

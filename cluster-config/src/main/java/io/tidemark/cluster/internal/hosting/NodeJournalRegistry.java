@@ -40,7 +40,8 @@ public final class NodeJournalRegistry implements NodeObserver {
   private final Set<String> hosted = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param registered completes when the controller has accepted this node. Until then, the node's metadata may lack a topic that exists
+   * @param registered completes when the controller has accepted this node. Until then, the node's
+   *     metadata may lack a topic that exists
    */
   public NodeJournalRegistry(
       ActorSystem<?> system,
@@ -55,7 +56,10 @@ public final class NodeJournalRegistry implements NodeObserver {
     this.registered = registered;
   }
 
-  /** Returns the access to a journal, whose requests fail if the existing topic has a different number of partitions. */
+  /**
+   * Returns the access to a journal, whose requests fail if the existing topic has a different
+   * number of partitions.
+   */
   public NodeJournal of(JournalTopic journal) {
     return journals.computeIfAbsent(
         journal, it -> new NodeJournal(it, system, settings, broker, standbys, () -> host(it)));

@@ -210,7 +210,10 @@ public final class StandbyHost implements NodeObserver {
     standbySet.reported(status, System.nanoTime());
   }
 
-  /** Returns whether the standbys have applied the records that their logs had when this node started. */
+  /**
+   * Returns whether the standbys have applied the records that their logs had when this node
+   * started.
+   */
   public synchronized boolean haveLoaded() {
     return firstLoad.isDone(standbySet.image(), hosted.keySet(), System.nanoTime());
   }

@@ -10,10 +10,14 @@ import java.util.stream.Stream;
  * Decides whether a node joins an existing Akka cluster or forms a new one. It performs no I/O.
  *
  * <p>Nodes that restart independently could form two Akka clusters. The controller quorum elects
- * its leader without Akka Cluster, so all nodes avoid this by joining that leader's cluster. A node that stays in a different Akka cluster for 15 seconds asks its application for a restart.
+ * its leader without Akka Cluster, so all nodes avoid this by joining that leader's cluster. A node
+ * that stays in a different Akka cluster for 15 seconds asks its application for a restart.
  *
- * <p>Only the leader forms a new cluster, and only once the quorum has committed the leader's own registration as a broker, which proves that a majority follows it. It first asks the voters and running brokers whether they are already in a
- * cluster. If one of them is, the leader joins that cluster instead. Otherwise, it forms the cluster when all have responded, or, after five seconds, when a majority of the voters has.
+ * <p>Only the leader forms a new cluster, and only once the quorum has committed the leader's own
+ * registration as a broker, which proves that a majority follows it. It first asks the voters and
+ * running brokers whether they are already in a cluster. If one of them is, the leader joins that
+ * cluster instead. Otherwise, it forms the cluster when all have responded, or, after five seconds,
+ * when a majority of the voters has.
  */
 final class ClusterJoinCore {
   /** Older answers are ignored. */

@@ -16,9 +16,9 @@ import java.util.Optional;
 
 /**
  * Tells a starting node which Tidemark cluster it belongs to, before the node has read its copy of
- * the cluster metadata. It takes the cluster ID and the ID of the storage directory from that directory's files, and
- * the broker ID and voters from the settings. Nodes compare these values, so that even a node that
- * is still starting rejects peers from another cluster.
+ * the cluster metadata. It takes the cluster ID and the ID of the storage directory from that
+ * directory's files, and the broker ID and voters from the settings. Nodes compare these values, so
+ * that even a node that is still starting rejects peers from another cluster.
  */
 public final class StartupIdentity {
   private StartupIdentity() {}

@@ -5,7 +5,9 @@ import io.tidemark.internal.stream.FieldWriter;
 
 /**
  * A criterion by which a query selects records of the replicated journal: a tag, an entity type,
- * one entity, or all entities. Each replica keeps an index from these keys to offset ranges, so that a query such as {@code eventsByTag} need not read the whole log. To save memory, a single entity is looked up under its entity type.
+ * one entity, or all entities. Each replica keeps an index from these keys to offset ranges, so
+ * that a query such as {@code eventsByTag} need not read the whole log. To save memory, a single
+ * entity is looked up under its entity type.
  */
 public record IndexKey(StreamId.Kind kind, Attribute by, String name) {
   /** The meaning of the name. */

@@ -14,9 +14,9 @@ import java.util.List;
  * to append an entity's events.
  *
  * <p>Commands refer to <em>streams</em>. A stream is the sequence of records that holds one
- * entity's events, its snapshots or its durable state. To detect a conflicting write, the leader checks the stream's head, that
- * is, its highest sequence number and the offset of its last record. It never deserializes events,
- * so it does not need the application's classes.
+ * entity's events, its snapshots or its durable state. To detect a conflicting write, the leader
+ * checks the stream's head, that is, its highest sequence number and the offset of its last record.
+ * It never deserializes events, so it does not need the application's classes.
  */
 public sealed interface JournalCommand {
   /** For a condition that is not checked. */
@@ -38,7 +38,8 @@ public sealed interface JournalCommand {
   /**
    * @param number the stream's highest number becomes this one, unless it is higher already
    * @param keepFrom the stream's records below this offset are no longer needed
-   * @param previous the offset of the record that readers visit after this one when they read backwards, or {@link #ANY} for the stream's current last record
+   * @param previous the offset of the record that readers visit after this one when they read
+   *     backwards, or {@link #ANY} for the stream's current last record
    */
   record Entry(long number, long keepFrom, long previous, ByteBuffer value) {
     public static final long KEEP_ALL = 0;
@@ -52,7 +53,8 @@ public sealed interface JournalCommand {
   /**
    * Removes all streams of an entity, with their highest numbers.
    *
-   * @param stateTag the tag of the entity's durable state, so that queries by this tag report the deletion
+   * @param stateTag the tag of the entity's durable state, so that queries by this tag report the
+   *     deletion
    */
   record Purge(String persistenceId, String stateTag) implements JournalCommand {}
 

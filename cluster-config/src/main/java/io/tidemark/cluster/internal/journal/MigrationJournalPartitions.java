@@ -13,9 +13,10 @@ import java.util.function.Supplier;
  * Wraps the target journal of a journal migration, so that the migration can write while entities
  * cannot.
  *
- * <p>While a migration copies a whole Akka Persistence journal into the replicated journal, it has the partition leaders reject entities' recoveries and ordinary appends, because entities would otherwise recover from a
- * partly copied history. This wrapper marks each append so that the leader accepts it anyway, even
- * if the entity was purged (erased) earlier.
+ * <p>While a migration copies a whole Akka Persistence journal into the replicated journal, it has
+ * the partition leaders reject entities' recoveries and ordinary appends, because entities would
+ * otherwise recover from a partly copied history. This wrapper marks each append so that the leader
+ * accepts it anyway, even if the entity was purged (erased) earlier.
  */
 public record MigrationJournalPartitions(JournalPartitions streams) implements JournalPartitions {
   /**

@@ -14,7 +14,8 @@ import java.util.List;
  *
  * @param diverges true if the query has read records that this log does not contain, for example
  *     because the log was since restored from a backup
- * @param isCut true if a size limit has ended the page early, so that more records may be available at once
+ * @param isCut true if a size limit has ended the page early, so that more records may be available
+ *     at once
  * @param next the position for the next request or, if {@code diverges} is true, the position up to
  *     which the query's history and this log agree
  * @param end the end of the committed records that the replica has indexed so far

@@ -10,14 +10,19 @@ import java.nio.ByteBuffer;
  * eventsBySlices}, are a series of these requests.
  *
  * @param until the offset at which the replica stops reading
- * @param maxBytes the size limit of the response, which only the first record may exceed. It is 0 in requests that need no records, such as a check that the position {@code from} exists in the replica's log
+ * @param maxBytes the size limit of the response, which only the first record may exceed. It is 0
+ *     in requests that need no records, such as a check that the position {@code from} exists in
+ *     the replica's log
  */
 public record ScanRequest(ScanFilter filter, LogPosition from, long until, int maxBytes) {
   public static ScanRequest check(LogPosition position) {
     return new ScanRequest(ScanFilter.of(), position, position.offset(), 0);
   }
 
-  /** Asks for the offset at which the entity was last purged (erased). The response has no entry if the replica knows of no purge. */
+  /**
+   * Asks for the offset at which the entity was last purged (erased). The response has no entry if
+   * the replica knows of no purge.
+   */
   public static ScanRequest lastPurgeOf(StreamId id) {
     return new ScanRequest(ScanFilter.of(IndexKey.entity(id)), LogPosition.START, 0, 0);
   }

@@ -23,7 +23,9 @@ import java.util.function.Consumer;
  */
 public record ScannedRecord(
     StreamId id, long offset, int epoch, StreamLinkHeader link, Status status, ByteBuffer value) {
-  /** The header in which the tombstone of a purged durable state describes the deletion to queries. */
+  /**
+   * The header in which the tombstone of a purged durable state describes the deletion to queries.
+   */
   private static final String PURGE_NOTE = "tidemark.purged";
 
   public static final ByteBuffer NO_VALUE = ByteBuffer.allocate(0);

@@ -25,8 +25,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Opens a node's port for Tidemark clients and, if enabled, its port for Kafka clients. A user's traffic on both ports counts towards the same quotas. The ports are bound early, so that the broker can tell the controller their port numbers, but
- * handle requests only after {@link #serve}.
+ * Opens a node's port for Tidemark clients and, if enabled, its port for Kafka clients. A user's
+ * traffic on both ports counts towards the same quotas. The ports are bound early, so that the
+ * broker can tell the controller their port numbers, but handle requests only after {@link #serve}.
  */
 final class ClientPorts {
   private final Config config;

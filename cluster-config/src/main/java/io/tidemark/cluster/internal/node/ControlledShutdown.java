@@ -20,8 +20,9 @@ import org.slf4j.Logger;
  * Asks the controller to move a stopping node's partition leaderships to other nodes, so that
  * clients need not wait for failure detection.
  *
- * <p>It runs in the phase {@code before-cluster-shutdown} of Akka's coordinated shutdown. It stops waiting shortly before that phase
- * times out, or as soon as too few voters remain to elect a controller.
+ * <p>It runs in the phase {@code before-cluster-shutdown} of Akka's coordinated shutdown. It stops
+ * waiting shortly before that phase times out, or as soon as too few voters remain to elect a
+ * controller.
  */
 final class ControlledShutdown {
   private static final Logger LOG = EscapingLogger.of(ControlledShutdown.class);

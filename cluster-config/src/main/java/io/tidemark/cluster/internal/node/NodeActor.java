@@ -23,7 +23,11 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * Supervises a node's two main actors: the broker, and the quorum member, which replicates the cluster metadata and may become the active controller. A failure of the broker shuts the whole node down. The quorum member is restarted with a backoff, and shuts the node down only if it still fails when the backoff has grown to a minute, or if this release does not support the cluster's data formats.
+ * Supervises a node's two main actors: the broker, and the quorum member, which replicates the
+ * cluster metadata and may become the active controller. A failure of the broker shuts the whole
+ * node down. The quorum member is restarted with a backoff, and shuts the node down only if it
+ * still fails when the backoff has grown to a minute, or if this release does not support the
+ * cluster's data formats.
  */
 final class NodeActor extends AbstractBehavior<NodeActor.Command> {
 

@@ -22,9 +22,11 @@ import scala.runtime.BoxedUnit;
  *
  * <p>These are warnings about closed or refused connections, about clients that are not cluster
  * members, and about timeouts and unconfirmed messages while nodes shut down. Other log lines still
- * report a node that is down. A warning that a peer uses a wrong address for this node is let through once a minute.
+ * report a node that is down. A warning that a peer uses a wrong address for this node is let
+ * through once a minute.
  *
- * <p>It also escapes control characters in Akka's messages, so that text such as a persistence ID cannot forge log lines.
+ * <p>It also escapes control characters in Akka's messages, so that text such as a persistence ID
+ * cannot forge log lines.
  */
 public final class NodeLogger extends Slf4jLogger {
   private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);

@@ -17,8 +17,8 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 
 /**
- * Logs what a node waits for, when its start or its stop takes more than 10 seconds. It has its own thread, because
- * Akka's may be the ones that hang.
+ * Logs what a node waits for, when its start or its stop takes more than 10 seconds. It has its own
+ * thread, because Akka's may be the ones that hang.
  */
 final class SlowLifecycleLogger {
   private static final Logger LOG = EscapingLogger.of(SlowLifecycleLogger.class);

@@ -24,7 +24,8 @@ import scala.jdk.javaapi.CollectionConverters;
  * <p>There is one shard per broker process, named {@code <broker>:<uid of its Akka system>}. It is
  * never rebalanced, and stays unallocated while the process is not running.
  *
- * <p>This class implements the Scala trait, because the methods of the Java base class differ between the supported Akka versions.
+ * <p>This class implements the Scala trait, because the methods of the Java base class differ
+ * between the supported Akka versions.
  */
 public final class BrokerShardAllocationStrategy
     implements ShardCoordinator.ShardAllocationStrategy {

@@ -35,11 +35,12 @@ import scala.concurrent.ExecutionContextExecutor;
  *
  * <p>It stores three values that must survive a restart. The <em>generation</em> increases whenever
  * an operator rebuilds the quorum by force after losing most voters. The <em>feature level</em> is
- * the cluster-wide version of the storage and wire formats. The last wall-clock time that the node considered correct lets it notice a wrong clock after a restart.
+ * the cluster-wide version of the storage and wire formats. The last wall-clock time that the node
+ * considered correct lets it notice a wrong clock after a restart.
  *
- * <p>If the directory turns out to be outdated, for example because it has missed such a rebuild, this class gives the directory a new ID, so that the
- * cluster treats it as an empty disk, and shuts the node down. It also shuts down a new node whose
- * broker ID another node is using.
+ * <p>If the directory turns out to be outdated, for example because it has missed such a rebuild,
+ * this class gives the directory a new ID, so that the cluster treats it as an empty disk, and
+ * shuts the node down. It also shuts down a new node whose broker ID another node is using.
  */
 public final class NodeDirectory implements QuorumMemberDirectory {
   private static final Logger LOG = EscapingLogger.of(NodeDirectory.class);

@@ -23,9 +23,11 @@ import java.util.function.BooleanSupplier;
 /**
  * Opens the object store that a node uses for backups and tiered storage.
  *
- * <p>It wraps the store with two checks. One detects nodes that do not share the same store, as when a network directory is not mounted. The other guards against writes from a second cluster that was started from copies of the disks. This class also reports a failure in the cluster's status if {@code
- * tidemark.backup.url} is set on this node but not on the active controller, or the other way
- * round, because backups would then be incomplete or missing.
+ * <p>It wraps the store with two checks. One detects nodes that do not share the same store, as
+ * when a network directory is not mounted. The other guards against writes from a second cluster
+ * that was started from copies of the disks. This class also reports a failure in the cluster's
+ * status if {@code tidemark.backup.url} is set on this node but not on the active controller, or
+ * the other way round, because backups would then be incomplete or missing.
  */
 final class ObjectStoreConnector implements FencedObjectStore.Host {
   private static final Duration INTERVAL = Duration.ofSeconds(2);
@@ -45,7 +47,10 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
   private final FencedObjectStore fenced;
   private final NodeObjectStore archive;
 
-  /** The term of the store's fencing token when this node last wrote its backup retention to the store. */
+  /**
+   * The term of the store's fencing token when this node last wrote its backup retention to the
+   * store.
+   */
   private volatile long announcedIn;
 
   private volatile boolean differed;

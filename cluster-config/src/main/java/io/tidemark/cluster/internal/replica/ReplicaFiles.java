@@ -23,8 +23,8 @@ import java.util.function.BiConsumer;
 /**
  * Performs the broker actor's file operations on replica logs: repairing damaged ranges, reading
  * batches for another replica's repair, and deleting logs or quarantining them (setting their files
- * aside). These operations run on a blocking dispatcher, so that a slow disk does not delay the broker's
- * heartbeats.
+ * aside). These operations run on a blocking dispatcher, so that a slow disk does not delay the
+ * broker's heartbeats.
  */
 public final class ReplicaFiles implements LogFileOperations {
   /** Runs work one after the other, so that it leaves threads and the disk to readers. */

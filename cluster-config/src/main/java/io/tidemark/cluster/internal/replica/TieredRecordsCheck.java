@@ -12,9 +12,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Keeps a node from reporting ready if tiered storage has moved old records off the local disk, but the configured object store has none of them. A rolling deployment with a wrong {@code tidemark.backup.url} then
- * stops at the first node. A store that is merely unreachable passes the check. This class is
- * thread-safe.
+ * Keeps a node from reporting ready if tiered storage has moved old records off the local disk, but
+ * the configured object store has none of them. A rolling deployment with a wrong {@code
+ * tidemark.backup.url} then stops at the first node. A store that is merely unreachable passes the
+ * check. This class is thread-safe.
  */
 final class TieredRecordsCheck {
   private static final String WORK = "Reading tiered records";

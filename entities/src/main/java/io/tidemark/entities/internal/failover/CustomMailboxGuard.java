@@ -20,7 +20,9 @@ import scala.jdk.javaapi.CollectionConverters;
  *
  * <p>Akka offers no way to wrap such a mailbox, so Tidemark's dispatcher ({@code
  * LeaseCheckingDispatcher}) calls this class to suspend these actors while the node has no lease.
- * If neither an entity's mailbox nor its dispatcher checks the lease, nothing could pause the entity in time. This class then suspends its shard or singleton permanently, and logs how to correct the settings.
+ * If neither an entity's mailbox nor its dispatcher checks the lease, nothing could pause the
+ * entity in time. This class then suspends its shard or singleton permanently, and logs how to
+ * correct the settings.
  */
 final class CustomMailboxGuard {
   private static final Logger LOG = EscapingLogger.of(CustomMailboxGuard.class);

@@ -35,7 +35,10 @@ public final class DeepStackExecutor extends ExecutorServiceConfigurator {
         new ThreadPoolExecutorConfigurator(config.getConfig("thread-pool-executor"), prerequisites);
   }
 
-  /** Returns whether the current thread belongs to this executor, and thus runs an entity or something that an entity has started. */
+  /**
+   * Returns whether the current thread belongs to this executor, and thus runs an entity or
+   * something that an entity has started.
+   */
   static boolean isCurrentThread() {
     return Thread.currentThread() instanceof EntityThread;
   }

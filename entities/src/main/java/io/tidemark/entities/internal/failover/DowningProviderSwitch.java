@@ -20,7 +20,8 @@ import scala.Option;
  * members are downed. The provider must not run then, because it could keep the opposite side of a
  * network partition. It is still needed while some members lack fast failover, as during a rolling
  * deployment (see {@link DowningRule}). Akka cannot pause a provider, so this class stops the actor
- * that Akka has started for it, and starts the same actor as a child of Tidemark's failover actor whenever the provider is needed.
+ * that Akka has started for it, and starts the same actor as a child of Tidemark's failover actor
+ * whenever the provider is needed.
  */
 final class DowningProviderSwitch {
   private static final Logger LOG = EscapingLogger.of(DowningProviderSwitch.class);

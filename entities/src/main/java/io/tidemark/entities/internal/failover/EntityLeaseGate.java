@@ -18,8 +18,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * now.
  *
  * <p>With fast failover, entities may run only while their node holds a time-limited lease from the
- * controller quorum, because other nodes may take them over afterwards. The actor that renews the lease stores the expiry time in this thread-safe Akka extension, and each entity's mailbox ({@link EntityMailbox}) compares that time with the clock before each message. When the lease is renewed, the gate wakes the waiting
- * actors. It also tells shard coordinators which nodes can accept shards.
+ * controller quorum, because other nodes may take them over afterwards. The actor that renews the
+ * lease stores the expiry time in this thread-safe Akka extension, and each entity's mailbox
+ * ({@link EntityMailbox}) compares that time with the clock before each message. When the lease is
+ * renewed, the gate wakes the waiting actors. It also tells shard coordinators which nodes can
+ * accept shards.
  *
  * <p>A unit test may load the application's settings without running a Tidemark node. Nobody would
  * obtain a lease there, so entities may run without one until a node starts or the actor system

@@ -10,7 +10,9 @@ import io.tidemark.cluster.internal.replica.ReplicaSharding;
 
 /**
  * Determines from an actor's ancestors whether it is a sharded entity, a cluster singleton or a
- * descendant of either. Fast failover must pause these actors when another node might take them over. Akka's shard coordinators and Tidemark's partition replicas are excluded, because they must keep running.
+ * descendant of either. Fast failover must pause these actors when another node might take them
+ * over. Akka's shard coordinators and Tidemark's partition replicas are excluded, because they must
+ * keep running.
  */
 final class EntityTree {
   private EntityTree() {}

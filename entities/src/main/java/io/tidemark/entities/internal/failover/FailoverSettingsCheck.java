@@ -20,8 +20,9 @@ import scala.jdk.javaapi.CollectionConverters;
  *
  * <p>{@code entity-failover.conf} installs mailboxes and dispatchers that pause a node's entities
  * before another node may take them over. An application's own default mailbox, for example, would
- * silently remove that protection, and an entity could run on two nodes at once. This class refuses to start the
- * node if all entities would be unprotected, and warns if only some actors or streams are affected.
+ * silently remove that protection, and an entity could run on two nodes at once. This class refuses
+ * to start the node if all entities would be unprotected, and warns if only some actors or streams
+ * are affected.
  */
 final class FailoverSettingsCheck {
   /** The phase of the shutdown after which other nodes may start this node's entities. */

@@ -18,7 +18,9 @@ import com.typesafe.config.ConfigValueFactory;
  * dispatcher; all other callers get ordinary threads.
  *
  * <p>This also identifies the streams that an entity starts with the system's materializer, which
- * are not its children. With fast failover, their mailbox ({@link InheritedMailbox.ForStreams}) recognizes them by their dispatcher, and pauses them together with the entity while the node has no lease.
+ * are not its children. With fast failover, their mailbox ({@link InheritedMailbox.ForStreams})
+ * recognizes them by their dispatcher, and pauses them together with the entity while the node has
+ * no lease.
  */
 public final class InheritedDispatcher extends MessageDispatcherConfigurator
     implements CustomDispatchers.Owner {

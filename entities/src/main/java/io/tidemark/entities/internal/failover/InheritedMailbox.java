@@ -25,11 +25,12 @@ import scala.Option;
  * Replaces Akka's default mailboxes, so that fast failover protects sharded entities and singletons
  * without any change to their code.
  *
- * <p>It chooses a queue from the actor's position in the hierarchy. Every descendant of a shard or a singleton manager that uses a default mailbox gets the queue of {@link EntityMailbox}, which withholds messages whenever
- * another node might take the entity over. Tidemark's own replicas and the shard coordinators are
- * exempt. Cluster Sharding's replicators get a {@link ReplicatorMessageQueue} and singleton
- * managers a {@link RemovalMarginQueue}, both of which adjust Akka's waiting times during a
- * failover. Unrelated actors get Akka's usual queue.
+ * <p>It chooses a queue from the actor's position in the hierarchy. Every descendant of a shard or
+ * a singleton manager that uses a default mailbox gets the queue of {@link EntityMailbox}, which
+ * withholds messages whenever another node might take the entity over. Tidemark's own replicas and
+ * the shard coordinators are exempt. Cluster Sharding's replicators get a {@link
+ * ReplicatorMessageQueue} and singleton managers a {@link RemovalMarginQueue}, both of which adjust
+ * Akka's waiting times during a failover. Unrelated actors get Akka's usual queue.
  *
  * <p>A {@code **} wildcard in {@code akka.actor.deployment} cannot do this. It would override a
  * mailbox that the code has chosen, and Akka refuses it for an actor that uses its parent's

@@ -20,8 +20,10 @@ import scala.concurrent.duration.Duration;
  * not. Until the first entity or child of an entity with such a mailbox starts, this class behaves
  * like Akka's dispatcher.
  *
- * <p>From then on, an actor handles only one message each time that it is scheduled. Before each such run, the dispatcher suspends those entities and children if the lease has expired. Akka handles a suspension before any ordinary message. A timer could not achieve
- * this, because after a pause of the process the entities may wake up before the timer does.
+ * <p>From then on, an actor handles only one message each time that it is scheduled. Before each
+ * such run, the dispatcher suspends those entities and children if the lease has expired. Akka
+ * handles a suspension before any ordinary message. A timer could not achieve this, because after a
+ * pause of the process the entities may wake up before the timer does.
  */
 final class LeaseCheckingDispatcher extends Dispatcher implements CustomMailboxGuard.ChecksLease {
   /** Empty until an actor needs the check. */

@@ -20,7 +20,8 @@ import scala.Option;
  *
  * <p>A worker first tells all regions that the shard will move, and then asks the owning region to
  * stop it. If that region terminates during the first phase, Akka still waits for it in the second.
- * This mailbox therefore delivers each {@code ShardRegionTerminated} again after every later message, so that the worker also sees it in the second phase.
+ * This mailbox therefore delivers each {@code ShardRegionTerminated} again after every later
+ * message, so that the worker also sees it in the second phase.
  */
 public final class RebalanceMailbox
     implements MailboxType, ProducesMessageQueue<UnboundedDequeBasedMailbox.MessageQueue> {

@@ -20,7 +20,9 @@ import java.time.Duration;
  * down-removal-margin} before it starts that member's entities elsewhere, so that the member has
  * time to shut down. Fast failover needs no margin, because it removes a member only after its
  * entities have paused. But the resolver is still in charge while some members lack fast failover,
- * and Akka reads the setting only once. {@code entity-failover.conf} therefore sets the margin to 1 ms, and this queue delays the news by the resolver's {@code stable-after} while the resolver is in charge.
+ * and Akka reads the setting only once. {@code entity-failover.conf} therefore sets the margin to 1
+ * ms, and this queue delays the news by the resolver's {@code stable-after} while the resolver is
+ * in charge.
  */
 @SuppressWarnings("serial") // A queue is never serialized.
 class RemovalMarginQueue extends UnboundedDequeBasedMailbox.MessageQueue {

@@ -15,12 +15,15 @@ import org.slf4j.Logger;
 
 /**
  * Passes the events of one partition to the handler of a projection or an outbox, and retries each
- * event until the handler succeeds, an operator skips the event, or its entity is purged (completely erased).
+ * event until the handler succeeds, an operator skips the event, or its entity is purged
+ * (completely erased).
  *
  * <p>Dropping a failing event would silently corrupt a read model, so the partition waits, and the
- * cluster's status shows the shell command with which an operator can skip the event. The interface {@link Event} hides whether the event belongs to an entity or a state machine.
+ * cluster's status shows the shell command with which an operator can skip the event. The interface
+ * {@link Event} hides whether the event belongs to an entity or a state machine.
  *
- * <p>Invariant: attempts for the same event never overlap. An invocation of the handler that exceeds its time limit is reported as a failure, but is not repeated while it is still running.
+ * <p>Invariant: attempts for the same event never overlap. An invocation of the handler that
+ * exceeds its time limit is reported as a failure, but is not repeated while it is still running.
  */
 public final class EventRetrier {
   private static final Logger LOG = EscapingLogger.of(EventRetrier.class);

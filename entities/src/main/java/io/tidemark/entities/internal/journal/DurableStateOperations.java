@@ -14,8 +14,8 @@ import java.util.function.Function;
  * Reads, writes and deletes the state of {@code DurableStateBehavior} entities in the replicated
  * journal, on behalf of Tidemark's durable state store plugin.
  *
- * <p>It converts the states to bytes and back, and runs each entity's operations in the order of their arrival, so
- * that the recovery of a restarted entity cannot overtake its last write.
+ * <p>It converts the states to bytes and back, and runs each entity's operations in the order of
+ * their arrival, so that the recovery of a restarted entity cannot overtake its last write.
  */
 public final class DurableStateOperations {
   private final PerEntitySequencer sequencer = new PerEntitySequencer();

@@ -13,13 +13,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state that the snapshot plugin and the journal plugin share during one recovery of a
- * persistent actor, from the grant of Akka's recovery permit until the permit is returned. This class is
- * thread-safe.
+ * persistent actor, from the grant of Akka's recovery permit until the permit is returned. This
+ * class is thread-safe.
  *
  * <p>Akka loads the snapshot and the events separately, and does not check that they fit together.
- * If the actor has not loaded a snapshot, for example because the load failed, and the events that this snapshot covers are already deleted, this class fails the
- * recovery instead of letting it produce a wrong state. It also discards the rest of a replay after
- * the actor has restarted. If the search for a snapshot finds none, the replay reuses the highest event sequence number that the search has read, which saves a request.
+ * If the actor has not loaded a snapshot, for example because the load failed, and the events that
+ * this snapshot covers are already deleted, this class fails the recovery instead of letting it
+ * produce a wrong state. It also discards the rest of a replay after the actor has restarted. If
+ * the search for a snapshot finds none, the replay reuses the highest event sequence number that
+ * the search has read, which saves a request.
  */
 final class RecoveryAttempt {
   record Lend(RecoveryAttempt attempt) implements NoSerializationVerificationNeeded {}

@@ -17,15 +17,19 @@ import java.util.function.IntSupplier;
  * performs no I/O; times are monotonic nanoseconds.
  *
  * <p>A short recovery mostly waits for a partition leader to say where the entity's records end.
- * These lookups are batched by partition, and the batches stay nearly empty if only 50 recoveries (Akka's default number of permits) are spread over the journal's 16 partitions. A recovery therefore gives up its permit during a lookup, so that another recovery
- * can start, and gets a permit back, ahead of new recoveries, before it reads any records.
+ * These lookups are batched by partition, and the batches stay nearly empty if only 50 recoveries
+ * (Akka's default number of permits) are spread over the journal's 16 partitions. A recovery
+ * therefore gives up its permit during a lookup, so that another recovery can start, and gets a
+ * permit back, ahead of new recoveries, before it reads any records.
  *
  * <p>Akka's recovery timeout keeps running while a recovery waits to get its permit back. So only
  * as many additional recoveries start as have finished in the last second, which is almost none
  * when replays are long or the disk is slow.
  *
  * <p>Invariant: at most {@code max-concurrent-recoveries} recoveries read records, unless one has
- * waited 20 s to get its permit back. At most ten times as many are in progress, including those that have given up their permit. Recoveries that wait for an unavailable partition do not count towards these limits.
+ * waited 20 s to get its permit back. At most ten times as many are in progress, including those
+ * that have given up their permit. Recoveries that wait for an unavailable partition do not count
+ * towards these limits.
  */
 final class RecoveryPermits<A> {
   private static final int MAX_EXTRA_PER_PERMIT = 9;

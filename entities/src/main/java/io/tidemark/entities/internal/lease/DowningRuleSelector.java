@@ -12,7 +12,9 @@ import java.util.function.Predicate;
  *
  * <p>The quorum and the resolver can choose different sides of a network partition. If each side
  * followed the rule that favours it, both would run all entities. Members cannot switch at the same
- * instant, so they pass through {@link DowningRule#TRANSITION}, in which the resolver decides but entities also need the quorum's lease. That rule is safe whichever of the two the other members follow.
+ * instant, so they pass through {@link DowningRule#TRANSITION}, in which the resolver decides but
+ * entities also need the quorum's lease. That rule is safe whichever of the two the other members
+ * follow.
  *
  * <p>Invariant: no member follows {@code QUORUM} while another follows {@code PROVIDER}. This comes
  * from Akka's gossip convergence: a member without fast failover is up only after all members have

@@ -14,8 +14,9 @@ import java.util.UUID;
  * <p>A node runs entities only under a time-limited lease from the controller quorum. The lease of
  * an incarnation (one run of a node's process) can never be renewed once it is revoked or a newer
  * process has registered with the same node ID. This class then waits for the last renewal to
- * expire, unless the process is known to have exited, or the controller has missed its heartbeats for so long that the lease has already expired. Being fenced, that is, marked as unavailable
- * by the controller, is not enough, because a fenced node can return.
+ * expire, unless the process is known to have exited, or the controller has missed its heartbeats
+ * for so long that the lease has already expired. Being fenced, that is, marked as unavailable by
+ * the controller, is not enough, because a fenced node can return.
  *
  * <p>Such a permanently expired lease is called an <em>ended session</em>. It never becomes valid
  * again, so outdated metadata can delay a takeover but cannot make it unsafe.

@@ -28,8 +28,8 @@ import java.util.function.Predicate;
  * <p>Akka's split-brain resolver must wait for a long time before it can assume that an unreachable
  * member has stopped. Here, entities run only while their node holds a short lease from the
  * controller quorum. A node that cannot renew its lease pauses its entities. Another member then
- * asks the quorum to revoke the lease permanently, and downs the node in the Akka cluster. A node that learns of its
- * own revocation shuts down.
+ * asks the quorum to revoke the lease permanently, and downs the node in the Akka cluster. A node
+ * that learns of its own revocation shuts down.
  *
  * <p>Invariant: a member is removed only when its lease has ended permanently, or when it never had
  * one, so its entities have stopped before they start elsewhere. There are two exceptions: while

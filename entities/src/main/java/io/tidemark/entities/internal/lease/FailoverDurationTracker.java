@@ -10,13 +10,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures how long a failed node's entities were unavailable, for a log message, the metrics and the
- * dashboard.
+ * Measures how long a failed node's entities were unavailable, for a log message, the metrics and
+ * the dashboard.
  *
  * <p>The downtime runs from the estimated moment of the failure until Akka removes the node from
- * the cluster. The controller quorum's revocation of the node's lease and Akka's removal can arrive in either order, so a
- * failover is reported once both are known. A node that leaves gracefully is not reported. Times
- * are monotonic nanoseconds.
+ * the cluster. The controller quorum's revocation of the node's lease and Akka's removal can arrive
+ * in either order, so a failover is reported once both are known. A node that leaves gracefully is
+ * not reported. Times are monotonic nanoseconds.
  */
 public final class FailoverDurationTracker {
   private static final int MAX_OPEN = 1_000;

@@ -15,11 +15,12 @@ import java.util.function.Supplier;
  * Akka's split-brain resolver. Like the resolver, it relies on both sides noticing a network
  * partition in time.
  *
- * <p>It measures time in <em>stable periods</em>, each of which is a few seconds longer than Akka's failure detector needs to notice an unreachable member. The
- * larger side resumes without a lease after one period, and removes the unreachable members after
- * three. The smaller side pauses its entities as soon as it notices that it is outnumbered. After two periods it is <em>overruled</em>: its
- * entities may be about to move, so it resumes only when most of the former members are reachable
- * again and have not removed it.
+ * <p>It measures time in <em>stable periods</em>, each of which is a few seconds longer than Akka's
+ * failure detector needs to notice an unreachable member. The larger side resumes without a lease
+ * after one period, and removes the unreachable members after three. The smaller side pauses its
+ * entities as soon as it notices that it is outnumbered. After two periods it is
+ * <em>overruled</em>: its entities may be about to move, so it resumes only when most of the former
+ * members are reachable again and have not removed it.
  *
  * <p>If all members are voters, the larger side has the quorum, and nobody runs without a lease.
  * Times are monotonic nanoseconds.

@@ -32,7 +32,8 @@ import java.util.function.Function;
  * emits each entity's latest snapshot in place of the events that the snapshot covers.
  *
  * <p>The query scans the journal in log order, and loads an entity's snapshot when it first meets
- * the entity. If the snapshot were emitted too late, a consumer could store an offset beyond the events that the snapshot replaces, and would then get neither after a restart.
+ * the entity. If the snapshot were emitted too late, a consumer could store an offset beyond the
+ * events that the snapshot replaces, and would then get neither after a restart.
  *
  * <p>Invariant: a snapshot is emitted no later than at the entity's first record whose sequence
  * number reaches the snapshot's. A query that resumes from a stored offset therefore misses

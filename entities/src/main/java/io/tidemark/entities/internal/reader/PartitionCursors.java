@@ -18,7 +18,8 @@ import java.util.Set;
  *
  * <p>This class first verifies that a cursor's position still exists in the log, which may not be
  * so after a restore from a backup. A cursor that is behind then gets its own read requests, of
- * which only two run at a time. Once a live query has caught up, it gets its records from {@link PartitionTailReader}, which reads each new record once for all such queries.
+ * which only two run at a time. Once a live query has caught up, it gets its records from {@link
+ * PartitionTailReader}, which reads each new record once for all such queries.
  */
 final class PartitionCursors {
   /** The limit applies to each partition, so that a partition without a leader delays no other. */

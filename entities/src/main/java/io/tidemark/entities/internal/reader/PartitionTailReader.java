@@ -23,7 +23,9 @@ import java.util.Set;
  *
  * <p>Without it, a thousand live queries would read each record a thousand times. The queries'
  * cursors (their positions and buffers) are indexed by tag, entity type or persistence ID, so a
- * record costs work only for the queries that it matches. A cursor is <em>attached</em> while this reader supplies it. If its buffer is full, it is detached, and must catch up with read requests of its own.
+ * record costs work only for the queries that it matches. A cursor is <em>attached</em> while this
+ * reader supplies it. If its buffer is full, it is detached, and must catch up with read requests
+ * of its own.
  *
  * <p>Invariant: an attached cursor has received all its matching records below {@link #position}.
  */

@@ -7,10 +7,12 @@ import java.time.Duration;
  * Lets a node's persistence queries emit buffered records without asking, for each record, whether
  * its entity has been purged (completely erased).
  *
- * <p>No query may emit an entity's data after its purge has completed (J15). Whenever a query makes a linearizable read of a partition, the response includes the offset of the latest purge, and the node may rely on that answer
- * for 900 ms. This period is the lease, which is unrelated to the lease of fast failover. A purge
- * waits for one second after its commit before it completes. By then all older answers have
- * expired, so the purge needs no acknowledgement from the nodes that run queries.
+ * <p>No query may emit an entity's data after its purge has completed (J15). Whenever a query makes
+ * a linearizable read of a partition, the response includes the offset of the latest purge, and the
+ * node may rely on that answer for 900 ms. This period is the lease, which is unrelated to the
+ * lease of fast failover. A purge waits for one second after its commit before it completes. By
+ * then all older answers have expired, so the purge needs no acknowledgement from the nodes that
+ * run queries.
  */
 final class PurgeLease {
   /** From a purge's commit to its completion. Longer than the lease, for clocks that drift. */

@@ -15,10 +15,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The Akka Streams source of one persistence query. It takes journal records from the buffers that {@link QueryFeedCore} fills for all queries on this node, and converts the records into stream elements such as event envelopes.
+ * The Akka Streams source of one persistence query. It takes journal records from the buffers that
+ * {@link QueryFeedCore} fills for all queries on this node, and converts the records into stream
+ * elements such as event envelopes.
  *
  * <p>It takes a record only when there is demand. Until then, records stay in the shared buffers,
- * where they count towards the memory limit and can be discarded if their entity is erased. {@code QueryFeedCore} is not thread-safe, so every access holds a lock.
+ * where they count towards the memory limit and can be discarded if their entity is erased. {@code
+ * QueryFeedCore} is not thread-safe, so every access holds a lock.
  */
 final class QueryFeedSource<T> extends GraphStage<SourceShape<T>> {
   private final Outlet<T> out = Outlet.create("journal");

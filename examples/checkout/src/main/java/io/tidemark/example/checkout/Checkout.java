@@ -11,8 +11,8 @@ import io.tidemark.serialization.Serializer;
 import java.util.List;
 
 /**
- * Starts the checkout example's state machine types (orders, stock and wallets) on a node, together with an outbox that publishes each
- * order's outcome to a topic. Call {@link #start} on every node.
+ * Starts the checkout example's state machine types (orders, stock and wallets) on a node, together
+ * with an outbox that publishes each order's outcome to a topic. Call {@link #start} on every node.
  */
 record Checkout(
     MachineSet<Order.Event, Order> orders,

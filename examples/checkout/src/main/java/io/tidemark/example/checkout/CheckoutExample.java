@@ -12,7 +12,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Runs the checkout example. It starts three nodes, places orders, kills a node, and prints whether each order ends up paid or cancelled. */
+/**
+ * Runs the checkout example. It starts three nodes, places orders, kills a node, and prints whether
+ * each order ends up paid or cancelled.
+ */
 public final class CheckoutExample {
   static final int ORDERS = 12;
 

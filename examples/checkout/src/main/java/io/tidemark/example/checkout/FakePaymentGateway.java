@@ -12,7 +12,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/** An in-memory payment gateway for the checkout example. As in a payment provider's sandbox, the card token selects whether a charge succeeds, is declined, fails or never gets a response. */
+/**
+ * An in-memory payment gateway for the checkout example. As in a payment provider's sandbox, the
+ * card token selects whether a charge succeeds, is declined, fails or never gets a response.
+ */
 class FakePaymentGateway implements PaymentGateway {
   static final String VALID_CARD = "valid";
   static final String DECLINED_CARD = "declined";

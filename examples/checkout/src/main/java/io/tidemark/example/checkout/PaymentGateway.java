@@ -8,7 +8,8 @@ import java.util.concurrent.CompletionStage;
  * The external API that charges an order's flat postage to a card.
  *
  * <p>Tidemark repeats a call after a failure or a failover, so both methods must be idempotent. The
- * order's ID is the idempotency key because, unlike the ID that Tidemark gives each external call, it stays the same when an order runs again after a restore from a backup.
+ * order's ID is the idempotency key because, unlike the ID that Tidemark gives each external call,
+ * it stays the same when an order runs again after a restore from a backup.
  */
 interface PaymentGateway {
   enum ChargeResult {

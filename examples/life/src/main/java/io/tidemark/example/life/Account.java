@@ -11,8 +11,9 @@ import org.pcollections.PVector;
 import org.pcollections.TreePVector;
 
 /**
- * A bank account as a state machine, which adds a line to its statement whenever a transfer is sent, received or confirmed, and whenever one of its timers fires. It is deliberately
- * not idempotent, so a command, message or timer that runs twice shows up as a duplicate line.
+ * A bank account as a state machine, which adds a line to its statement whenever a transfer is
+ * sent, received or confirmed, and whenever one of its timers fires. It is deliberately not
+ * idempotent, so a command, message or timer that runs twice shows up as a duplicate line.
  */
 record Account(long balance, PVector<String> lines) {
   record Transfer(long id, String to, long amount) implements Command<Account, Done> {}

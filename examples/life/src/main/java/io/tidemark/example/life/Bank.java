@@ -38,8 +38,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs one node of a sample banking application, which a test subjects to crashes, deployments and restores in order to find lost or duplicated writes. The node's HTTP API responds with 200 if a request succeeded, 409 if
- * the request was refused and changed nothing, and 503 if the outcome is unknown.
+ * Runs one node of a sample banking application, which a test subjects to crashes, deployments and
+ * restores in order to find lost or duplicated writes. The node's HTTP API responds with 200 if a
+ * request succeeded, 409 if the request was refused and changed nothing, and 503 if the outcome is
+ * unknown.
  */
 public final class Bank {
   static final int CUSTOMERS = 6;

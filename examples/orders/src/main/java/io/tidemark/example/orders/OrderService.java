@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
  * node writes the receipts for the partitions that are assigned to it.
  *
  * <p>Processing is at least once: if a node crashes after writing a receipt but before committing
- * the order's offset, the receipt is written again. Both receipts are equal, because the customer's running total that a receipt shows depends only on the orders in the log.
+ * the order's offset, the receipt is written again. Both receipts are equal, because the customer's
+ * running total that a receipt shows depends only on the orders in the log.
  */
 public final class OrderService {
   public static final String ORDERS = "orders";

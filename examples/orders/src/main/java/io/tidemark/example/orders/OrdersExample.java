@@ -18,7 +18,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/** Runs the sample order service on three nodes and kills one node, to show that the remaining members of the consumer group take over and that every order still gets a receipt. */
+/**
+ * Runs the sample order service on three nodes and kills one node, to show that the remaining
+ * members of the consumer group take over and that every order still gets a receipt.
+ */
 public final class OrdersExample {
   static final int PARTITIONS = 6;
 

@@ -5,8 +5,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The sum of each customer's orders so far, for one partition of the orders topic. The sums depend only on the partition's
- * records, so any node can rebuild them by reading the log.
+ * The sum of each customer's orders so far, for one partition of the orders topic. The sums depend
+ * only on the partition's records, so any node can rebuild them by reading the log.
  */
 final class Totals {
   private final Map<String, Long> centsByCustomer = new HashMap<>();

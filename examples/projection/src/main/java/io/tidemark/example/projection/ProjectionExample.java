@@ -17,7 +17,10 @@ import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcConnectionPool;
 
-/** Runs Akka Projections that turn a topic of transfers into account balances in a database. It kills one of three nodes, and checks that each transfer is still counted exactly once. */
+/**
+ * Runs Akka Projections that turn a topic of transfers into account balances in a database. It
+ * kills one of three nodes, and checks that each transfer is still counted exactly once.
+ */
 public final class ProjectionExample {
   /**
    * Selects H2, and shortens failure detection for the demonstration. These timeouts are too short

@@ -20,7 +20,11 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/** Runs the seat reservation example, in which customers compete for the same seats through three nodes. It kills the state machine's leader before they pay, to show that reservations and their expiry timers survive a failover. */
+/**
+ * Runs the seat reservation example, in which customers compete for the same seats through three
+ * nodes. It kills the state machine's leader before they pay, to show that reservations and their
+ * expiry timers survive a failover.
+ */
 public final class SeatsExample {
   private static final int SEATS = 10;
   private static final MachineType<?, Show.Seats> SHOW = Show.type(Duration.ofSeconds(5));

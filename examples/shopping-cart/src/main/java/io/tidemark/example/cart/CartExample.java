@@ -14,7 +14,10 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Runs the shopping cart example. It fills event-sourced carts on three nodes, kills one node to show that no cart loses its items, and then checks out half of the carts. */
+/**
+ * Runs the shopping cart example. It fills event-sourced carts on three nodes, kills one node to
+ * show that no cart loses its items, and then checks out half of the carts.
+ */
 public final class CartExample {
   static final int CARTS = 30;
 

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
  * <p>An application declares its schema changes in code, and they are not stored in the log. If a
  * later release dropped the declaration, it would read the stored euros as cents without any error.
  * A change passes the check if the old and new field names differ, because reading would then fail.
- * Otherwise, the check looks for an old field name that now belongs to a different field, or reads generated JSON
- * with and without the change and compares the results.
+ * Otherwise, the check looks for an old field name that now belongs to a different field, or reads
+ * generated JSON with and without the change and compares the results.
  */
 final class AmbiguousSchemaChangeCheck {
   private static final int SAMPLES = 8;

@@ -18,8 +18,10 @@ import java.util.function.Consumer;
  * leader then normally appends a tombstone for the state machine's ID together with that event
  * (M10).
  *
- * <p>Erasing cannot be undone, so the tombstone is postponed if another version of the state machine type, as declared with {@code MachineType.withVersion}, might disagree that the state is empty. The leader starts an internal timer instead, which calls
- * {@link #finish}. This happens mainly in two situations.
+ * <p>Erasing cannot be undone, so the tombstone is postponed if another version of the state
+ * machine type, as declared with {@code MachineType.withVersion}, might disagree that the state is
+ * empty. The leader starts an internal timer instead, which calls {@link #finish}. This happens
+ * mainly in two situations.
  *
  * <p>After a rollback, some of the events may have been written by the newer version, which might
  * compute a non-empty state from them (M17). The events are kept, and the timer fails and is

@@ -13,8 +13,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Estimates the heap size of a state machine's state by reflection, so that a replica knows when to passivate state machines, that is, drop their states from memory. To bound the cost, it visits a limited number of objects, and extrapolates from
- * the first elements of each collection.
+ * Estimates the heap size of a state machine's state by reflection, so that a replica knows when to
+ * passivate state machines, that is, drop their states from memory. To bound the cost, it visits a
+ * limited number of objects, and extrapolates from the first elements of each collection.
  */
 public final class HeapSizeEstimator {
   private static final int OBJECT_BYTES = 16;

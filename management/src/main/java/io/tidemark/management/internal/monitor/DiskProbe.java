@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
  * Measures the free space and flush latency of this node's data disk for the cluster's status.
  *
  * <p>File system calls can hang on a failing disk, which is exactly when the status is needed. So
- * only one measurement runs at a time, on a background thread. If it takes more than 100 ms, callers get the
- * previous result, and after ten seconds the disk is reported as unresponsive.
+ * only one measurement runs at a time, on a background thread. If it takes more than 100 ms,
+ * callers get the previous result, and after ten seconds the disk is reported as unresponsive.
  */
 final class DiskProbe {
   private static final long HANGS_NANOS = TimeUnit.SECONDS.toNanos(10);

@@ -13,13 +13,13 @@ import java.util.function.IntPredicate;
  * partitions, for the status and the metrics. They are computed from this node's copy of the
  * metadata, without contacting other nodes.
  *
- * @param fenced the number of brokers that the controller considers down. A fenced broker that no partition
- *     needs counts neither here nor in {@code brokers}. That is a broker that is configured without
- *     storage, or whose replicas were all moved away to retire it
+ * @param fenced the number of brokers that the controller considers down. A fenced broker that no
+ *     partition needs counts neither here nor in {@code brokers}. That is a broker that is
+ *     configured without storage, or whose replicas were all moved away to retire it
  * @param offline the number of partitions without a leader
  * @param underReplicated the number of partitions with a replica that is not in sync
- * @param underMinIsr the number of partitions that reject writes with {@code acks = all}, including offline
- *     ones
+ * @param underMinIsr the number of partitions that reject writes with {@code acks = all}, including
+ *     offline ones
  */
 public record ClusterHealth(
     long brokers,

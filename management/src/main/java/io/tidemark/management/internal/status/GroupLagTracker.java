@@ -16,8 +16,10 @@ import java.util.function.Function;
 /**
  * Computes the lag of each consumer group, and detects groups that have stopped making progress.
  *
- * <p>Lag alone does not distinguish a busy consumer from a stuck one, so this class remembers how long each committed offset has stayed unchanged, and compares that with {@code tidemark.management.group-stalled-after}. Before it reports a group as stalled, it checks
- * that the remaining offsets contain real records, and not only transaction markers or gaps left by
+ * <p>Lag alone does not distinguish a busy consumer from a stuck one, so this class remembers how
+ * long each committed offset has stayed unchanged, and compares that with {@code
+ * tidemark.management.group-stalled-after}. Before it reports a group as stalled, it checks that
+ * the remaining offsets contain real records, and not only transaction markers or gaps left by
  * compaction.
  */
 public final class GroupLagTracker {

@@ -21,8 +21,11 @@ import java.util.stream.Stream;
  * Writes and reads the marker records that say, in each partition of a Tidemark journal, that a
  * migration from a particular source journal has finished.
  *
- * <p>Until it has finished, the migration may replace its own earlier copies where they differ from the source. Afterwards, a difference may be the application's newer work. The migration could not always tell, because snapshots, deletions and purges (erasures of entities) do not record who made them. The markers keep an accidental second run from undoing
- * that work or bringing erased entities back.
+ * <p>Until it has finished, the migration may replace its own earlier copies where they differ from
+ * the source. Afterwards, a difference may be the application's newer work. The migration could not
+ * always tell, because snapshots, deletions and purges (erasures of entities) do not record who
+ * made them. The markers keep an accidental second run from undoing that work or bringing erased
+ * entities back.
  */
 record MigrationCompletionMarkers(
     ActorSystem<?> system, MigrationJournalPartitions streams, int origin) {

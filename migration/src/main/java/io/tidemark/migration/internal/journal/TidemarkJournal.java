@@ -42,8 +42,9 @@ import java.util.stream.IntStream;
  * Tidemark's replicated journal as the source or target of a journal migration.
  *
  * <p>It lists the entities by scanning the journal's topic, and writes serialized data directly,
- * which preserves timestamps and tags. Copied events and states are marked with a hash that identifies the source journal, for example by its database and table. A repeated migration can thus distinguish its own copies from the application's
- * writes, which it must never overwrite.
+ * which preserves timestamps and tags. Copied events and states are marked with a hash that
+ * identifies the source journal, for example by its database and table. A repeated migration can
+ * thus distinguish its own copies from the application's writes, which it must never overwrite.
  *
  * <p>Only one thread may call the methods that scan the topic, {@link #versions} and {@link
  * #inOrder}.
@@ -202,12 +203,18 @@ public final class TidemarkJournal implements StoredJournal {
     return !completionMarkers.isEmpty();
   }
 
-  /** Returns whether a migration had closed this journal to writes at the last call of {@link #versions}. */
+  /**
+   * Returns whether a migration had closed this journal to writes at the last call of {@link
+   * #versions}.
+   */
   public boolean wasClosed() {
     return closedAt.values().stream().anyMatch(it -> it >= 0);
   }
 
-  /** Returns whether this migration had finished, and a later one had then closed this journal to writes, as of the last call of {@link #versions}. */
+  /**
+   * Returns whether this migration had finished, and a later one had then closed this journal to
+   * writes, as of the last call of {@link #versions}.
+   */
   public boolean wasLeftAfterFinish() {
     return closedAt.entrySet().stream()
         .anyMatch(it -> completionMarkers.movedAllBefore(it.getKey(), it.getValue()));

@@ -15,7 +15,10 @@ import java.util.stream.Stream;
  * A journal migration must wait for that, because the old offsets mean nothing in the new journal.
  *
  * <p>It compares each stored offset with the last offset of the projection's tag. The offset store
- * does not record the tag, but by convention it is the projection's key. If the key matches no tag in the journal, even when the numbers in both are ignored, the event at the stored offset shows which tags the projection might read, and it must have reached the end of each. If there is no such event, it must have reached the end of all tags.
+ * does not record the tag, but by convention it is the projection's key. If the key matches no tag
+ * in the journal, even when the numbers in both are ignored, the event at the stored offset shows
+ * which tags the projection might read, and it must have reached the end of each. If there is no
+ * such event, it must have reached the end of all tags.
  */
 record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable states) {
   private record Stored(String name, String key, long offset) {}

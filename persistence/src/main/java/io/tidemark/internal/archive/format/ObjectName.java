@@ -23,12 +23,14 @@ import java.util.regex.Pattern;
  * @param epoch the leader epoch of its last batch. Merged objects and the parts of a {@link Base}
  *     (a full copy of a compacted log) can also contain earlier epochs
  * @param maxTimestamp the latest timestamp of its records in ms since 1970; 0 for none
- * @param uploadedAt the time of the upload on the leader's clock, in ms since 1970. An object
- *     that was built from other objects has the latest of their times plus 1 ms
+ * @param uploadedAt the time of the upload on the leader's clock, in ms since 1970. An object that
+ *     was built from other objects has the latest of their times plus 1 ms
  * @param bytes the size of the object's batches, without the index that follows them
  * @param base null unless the object is a part of a base
- * @param ends where a reader can stop using the object. The first element is the lowest offset for which the state of idempotent producers is known, and the others are the end offsets of the leader epochs that follow. For an object
- *     that was never merged, the only element is the object's end
+ * @param ends where a reader can stop using the object. The first element is the lowest offset for
+ *     which the state of idempotent producers is known, and the others are the end offsets of the
+ *     leader epochs that follow. For an object that was never merged, the only element is the
+ *     object's end
  */
 public record ObjectName(
     long end,

@@ -23,7 +23,8 @@ import java.util.List;
  * @param tombstonesRemovedBelow in a copy of a compacted log, the offset below which compaction may
  *     have removed tombstones
  * @param state the epochs, producers and open transactions at the object's end
- * @param earliest for an object that was merged from several uploads, the same state at the lowest offset at which a reader can stop, which is the first entry of {@link ObjectName#ends}; null
+ * @param earliest for an object that was merged from several uploads, the same state at the lowest
+ *     offset at which a reader can stop, which is the first entry of {@link ObjectName#ends}; null
  *     if that list has one entry
  */
 public record ObjectTrailer(

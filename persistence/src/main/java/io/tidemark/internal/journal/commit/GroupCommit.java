@@ -19,11 +19,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Appends a group of the local journal's writes to their logs, flushes them as the {@link FlushPolicy}
- * requires, and then acknowledges them. Grouping lets many writes share one fsync.
+ * Appends a group of the local journal's writes to their logs, flushes them as the {@link
+ * FlushPolicy} requires, and then acknowledges them. Grouping lets many writes share one fsync.
  *
- * <p>Each persistence ID has its own log files, so a group could still need one fsync per ID. Writes to several logs are therefore also copied to the {@link WriteAheadLog}, and only that file is flushed. A log that receives 128 KiB or more in one group is flushed itself, because writing so much twice would cost
- * more.
+ * <p>Each persistence ID has its own log files, so a group could still need one fsync per ID.
+ * Writes to several logs are therefore also copied to the {@link WriteAheadLog}, and only that file
+ * is flushed. A log that receives 128 KiB or more in one group is flushed itself, because writing
+ * so much twice would cost more.
  *
  * <p>This class is not thread-safe; {@code JournalWriter} serializes the calls.
  */

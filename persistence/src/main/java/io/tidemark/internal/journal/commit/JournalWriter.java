@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 /**
  * A thread with a bounded queue that performs the local journal's disk writes, so that actors do
  * not wait for the disk. It alternates between writing all queued small writes together (group
- * commit), and at most one large write, of 128 KiB or more. Bulk traffic, such as a replica catching up, therefore
- * delays the small writes of other persistence IDs by at most one large write.
+ * commit), and at most one large write, of 128 KiB or more. Bulk traffic, such as a replica
+ * catching up, therefore delays the small writes of other persistence IDs by at most one large
+ * write.
  *
  * <p>While the thread is idle, a write that needs no flush can bypass the queue ({@link
  * #commitNow}). The writes of a persistence ID keep their order, and other work, such as a

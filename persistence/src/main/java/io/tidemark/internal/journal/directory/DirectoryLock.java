@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 
 /**
  * Holds the file lock that keeps other processes and actor systems from using the same storage
- * directory, which would corrupt its logs. The lock file also records the kernel's boot ID and which journals have acknowledged writes before flushing them
- * ({@link LastRunState}), so that after a crash the next process can tell whether such writes may have been lost.
+ * directory, which would corrupt its logs. The lock file also records the kernel's boot ID and
+ * which journals have acknowledged writes before flushing them ({@link LastRunState}), so that
+ * after a crash the next process can tell whether such writes may have been lost.
  */
 public final class DirectoryLock implements AutoCloseable {
   public static final String FILE = "lock";

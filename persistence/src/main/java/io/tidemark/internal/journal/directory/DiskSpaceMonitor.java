@@ -18,7 +18,9 @@ import org.slf4j.Logger;
  * disk, that limit is lowered to an eighth of the disk's size.
  *
  * <p>Deleting records and restarting both require small writes, so a completely full disk could
- * never be cleaned up. This class therefore creates a reserve file of up to 64 MiB when the free space falls to 16 times that file's size or to 5% of the disk, whichever comes first. It deletes the file once less than a quarter of the file's size is free.
+ * never be cleaned up. This class therefore creates a reserve file of up to 64 MiB when the free
+ * space falls to 16 times that file's size or to 5% of the disk, whichever comes first. It deletes
+ * the file once less than a quarter of the file's size is free.
  */
 public final class DiskSpaceMonitor {
   private static final Logger LOG = EscapingLogger.of(DiskSpaceMonitor.class);

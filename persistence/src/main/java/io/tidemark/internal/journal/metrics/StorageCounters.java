@@ -8,9 +8,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 
 /**
- * Counts the local journal's batched writes (group commits), flushes, recoveries and segment files since the storage was
- * opened, for the node's metrics. It also forwards each measurement to the {@link StorageMetrics}
- * listener that the application has configured.
+ * Counts the local journal's batched writes (group commits), flushes, recoveries and segment files
+ * since the storage was opened, for the node's metrics. It also forwards each measurement to the
+ * {@link StorageMetrics} listener that the application has configured.
  */
 public final class StorageCounters implements StorageMetrics {
   private static final Logger LOG = EscapingLogger.of(StorageCounters.class);

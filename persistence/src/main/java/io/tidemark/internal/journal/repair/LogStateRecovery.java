@@ -21,8 +21,8 @@ import org.slf4j.Logger;
  * actor's mailbox with events that contain large record batches. The snapshot store therefore hands
  * the actor a state that is already up to date.
  *
- * <p>At shutdown, this class also saves the logs' latest states as snapshots, so that the next start has
- * nothing to replay.
+ * <p>At shutdown, this class also saves the logs' latest states as snapshots, so that the next
+ * start has nothing to replay.
  */
 public final class LogStateRecovery {
   private static final Logger LOG = EscapingLogger.of(LogStateRecovery.class);

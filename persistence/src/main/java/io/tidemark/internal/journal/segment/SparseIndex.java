@@ -8,14 +8,15 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Maps events' sequence numbers and records' offsets to byte positions in one segment file of the local
- * journal, so that a read can begin close to what it needs. This class is thread-safe.
+ * Maps events' sequence numbers and records' offsets to byte positions in one segment file of the
+ * local journal, so that a read can begin close to what it needs. This class is thread-safe.
  *
  * <p>Entities and state machines are loaded record by record, so the index has a row ({@link
- * IndexRow}) about every 16 KiB for the kind of batch that they write: uncompressed, and without flags or a producer ID. Other data is mostly read
- * sequentially, and its rows are about 64 KiB apart, or further if single events are larger. The
- * rows are on the heap while the segment is written. Later they are read from the {@link IndexFile}
- * through the page cache, so that the heap does not grow with the log.
+ * IndexRow}) about every 16 KiB for the kind of batch that they write: uncompressed, and without
+ * flags or a producer ID. Other data is mostly read sequentially, and its rows are about 64 KiB
+ * apart, or further if single events are larger. The rows are on the heap while the segment is
+ * written. Later they are read from the {@link IndexFile} through the page cache, so that the heap
+ * does not grow with the log.
  *
  * <p>Invariant: a lookup never returns a damaged row. It returns an earlier row or none instead.
  */

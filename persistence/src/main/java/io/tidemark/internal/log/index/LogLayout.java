@@ -1,8 +1,8 @@
 package io.tidemark.internal.log.index;
 
 /**
- * Locates a replica's record batches in the local journal, which is addressed by event sequence numbers
- * and knows nothing of offsets. It is immutable.
+ * Locates a replica's record batches in the local journal, which is addressed by event sequence
+ * numbers and knows nothing of offsets. It is immutable.
  *
  * <p>The log is divided into <em>spans</em>, runs of consecutive batches of typically 1 to 64 MiB.
  * For each span, the {@link OffsetIndex} has the first offset, the first event, the size and the

@@ -4,12 +4,15 @@ import org.pcollections.PVector;
 import org.pcollections.TreePVector;
 
 /**
- * A sparse index from a log's offsets and timestamps to the events in the local journal that contain the records. It has one {@link Point} for each <em>span</em>, a run of consecutive batches, which
- * keeps it small enough to stay in memory and be part of every Akka Persistence snapshot of the log.
+ * A sparse index from a log's offsets and timestamps to the events in the local journal that
+ * contain the records. It has one {@link Point} for each <em>span</em>, a run of consecutive
+ * batches, which keeps it small enough to stay in memory and be part of every Akka Persistence
+ * snapshot of the log.
  *
  * <p>The index is immutable, and a changed copy shares most of its structure with the original.
  *
- * <p>Invariant: points strictly increase in offset and in their event's sequence number, and never decrease in position, the total size of the preceding batches.
+ * <p>Invariant: points strictly increase in offset and in their event's sequence number, and never
+ * decrease in position, the total size of the preceding batches.
  */
 public final class OffsetIndex {
   /** Size of one encoded span. Spans are the largest part of a large log's snapshot. */

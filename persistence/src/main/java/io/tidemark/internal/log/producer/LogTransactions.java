@@ -12,7 +12,9 @@ import org.pcollections.PMap;
 
 /**
  * Tracks the open, committed and aborted transactions in one replica's log (KIP-98). It determines
- * the last stable offset for {@code read_committed} consumers, and keeps the producer epoch and coordinator epoch of each producer's last commit or abort marker, so that replaced producers and coordinators can be rejected.
+ * the last stable offset for {@code read_committed} consumers, and keeps the producer epoch and
+ * coordinator epoch of each producer's last commit or abort marker, so that replaced producers and
+ * coordinators can be rejected.
  *
  * <p>A marker above the high watermark can still be truncated after a failover, so the state before
  * each such marker is kept in order to undo it. This record is immutable.

@@ -13,7 +13,8 @@ import java.util.List;
 /**
  * Collects the record batches for one read of {@link BatchReader} while the log's journal events
  * are visited. The events also contain truncated batches and batches that compaction has replaced.
- * This class leaves those out, and stops at the requested offset or size limit, or before a gap in the offsets.
+ * This class leaves those out, and stops at the requested offset or size limit, or before a gap in
+ * the offsets.
  *
  * <p>{@link Bytes} copies the batches into a buffer, while {@link Regions} only notes their file
  * positions for a zero-copy transfer.

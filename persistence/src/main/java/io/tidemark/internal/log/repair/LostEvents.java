@@ -12,12 +12,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Works out which offsets a run of unreadable events in a replica's local journal contained, and builds replacement
- * events from the batches of another replica.
+ * Works out which offsets a run of unreadable events in a replica's local journal contained, and
+ * builds replacement events from the batches of another replica.
  *
  * <p>The events cannot simply be copied, because each replica groups the same batches into
- * different events. The fetched batches are therefore spread over the sequence numbers of the lost events, and
- * any sequence number left over is filled with an event that only records a high watermark.
+ * different events. The fetched batches are therefore spread over the sequence numbers of the lost
+ * events, and any sequence number left over is filled with an event that only records a high
+ * watermark.
  *
  * <p>Invariant: each batch stays between the same two entries of the sparse index from offsets to
  * events ({@link OffsetIndex}), so the existing {@link LogState} also describes the repaired

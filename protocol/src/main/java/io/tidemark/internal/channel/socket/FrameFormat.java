@@ -14,7 +14,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Defines the frames on Tidemark's TCP connections, and encodes those of Tidemark's own handshake, in which the peers agree on a protocol version and authenticate.
+ * Defines the frames on Tidemark's TCP connections, and encodes those of Tidemark's own handshake,
+ * in which the peers agree on a protocol version and authenticate.
  *
  * <p>A frame consists of a big-endian 4-byte length, a type byte and the content. The constants
  * here are the types for managing the connection. {@code WireCodec} and {@code ClientMessageCodec}

@@ -15,7 +15,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Accepts TCP connections on one port, and limits their number ({@link ConnectionLimits}). The port's {@link Protocol} decides what happens to a new connection. On Tidemark's own ports, a handshake negotiates the protocol version and any authentication, and only connections that pass it reach the callback of {@link #accept}. On the proxies in front of Akka's ports, the connection's bytes are forwarded instead.
+ * Accepts TCP connections on one port, and limits their number ({@link ConnectionLimits}). The
+ * port's {@link Protocol} decides what happens to a new connection. On Tidemark's own ports, a
+ * handshake negotiates the protocol version and any authentication, and only connections that pass
+ * it reach the callback of {@link #accept}. On the proxies in front of Akka's ports, the
+ * connection's bytes are forwarded instead.
  */
 public final class PortListener implements SelectorLoop.Selectable {
   private static final int BACKLOG = 1_024;

@@ -13,11 +13,13 @@ import java.util.List;
  *     min-insync-replicas} members remained. Nothing is committed in that state, so these replicas
  *     still have all committed records
  * @param leader the leader's broker ID, or −1 if there is no leader
- * @param leaderEpoch increases when the leader changes, and sometimes under the same leader, for example when a replica is removed
+ * @param leaderEpoch increases when the leader changes, and sometimes under the same leader, for
+ *     example when a replica is removed
  * @param partitionEpoch increases with every change
- * @param recovering whether the leader was elected uncleanly and has not yet told the controller that it has taken over (KIP-704). After an
- *     operator has forcibly recovered the controller quorum from a surviving node, and until the
- *     next election, it instead says whether that node may never have had the partition's records
+ * @param recovering whether the leader was elected uncleanly and has not yet told the controller
+ *     that it has taken over (KIP-704). After an operator has forcibly recovered the controller
+ *     quorum from a surviving node, and until the next election, it instead says whether that node
+ *     may never have had the partition's records
  * @param adding replicas that the current reassignment adds (KIP-455)
  * @param removing replicas that the current reassignment removes
  * @param offline replicas whose logs failed while their brokers run (KIP-112). They are in no ISR

@@ -17,7 +17,8 @@ import java.nio.ByteBuffer;
  * <p>A client sends commands within a session and gives each a sequence number, so that the leader
  * can recognize a retry and does not run the command twice (M5, M8). Queries need no session.
  * Replicas also use this request among themselves, for example with the kind {@code VERSION} to
- * tell the leader which version they run, such as the number that a state machine type declares with {@code withVersion}.
+ * tell the leader which version they run, such as the number that a state machine type declares
+ * with {@code withVersion}.
  *
  * @param session for commands, the session's ID, which is the offset of the record that opened it;
  *     for {@code VERSION}, the sender's broker ID

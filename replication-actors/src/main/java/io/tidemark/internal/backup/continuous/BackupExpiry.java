@@ -24,7 +24,9 @@ import java.util.UUID;
  * expires.
  *
  * <p>A backup must be old by two measures: the wall clock, and the time for which the cluster has
- * been running, measured with monotonic clocks. A backup's ID is the reading of that second measure when the backup was taken. Because both must agree, a wall clock that jumps ahead cannot delete backups.
+ * been running, measured with monotonic clocks. A backup's ID is the reading of that second measure
+ * when the backup was taken. Because both must agree, a wall clock that jumps ahead cannot delete
+ * backups.
  */
 final class BackupExpiry {
   private static final long MAX_PAUSE_MS = 3_600_000;

@@ -27,7 +27,8 @@ import java.util.stream.Collectors;
 /**
  * Completes backups on the active controller. A backup's manifest fixes each partition's end
  * offset, but may be stored only when the leaders have uploaded all records up to those offsets.
- * This class queues the waiting manifests, polls the object store, and writes each manifest once the store has all of its records.
+ * This class queues the waiting manifests, polls the object store, and writes each manifest once
+ * the store has all of its records.
  *
  * <p>Leaders normally upload on their own schedule. This class asks them to upload at once if the
  * backup is urgent (for example, an operator has requested it), if it is about to become overdue,

@@ -24,8 +24,8 @@ import java.util.UUID;
  * cluster's backups to use, and submits the task to {@link RestoreOrchestrator}, which carries out
  * the restore.
  *
- * <p>No client is waiting for the result, so problems are logged and shown in the cluster's
- * status. This class keeps retrying rather than let the cluster start without its data.
+ * <p>No client is waiting for the result, so problems are logged and shown in the cluster's status.
+ * This class keeps retrying rather than let the cluster start without its data.
  */
 public final class StartupRestore {
   private static final String FAILURE_LABEL = "The restore";

@@ -50,8 +50,8 @@ import scala.concurrent.ExecutionContextExecutor;
 
 /**
  * Implements {@link BrokerApi}, through which network listeners and management code reach the
- * broker in their own process. It checks the permissions of the client on whose behalf a request is made, and
- * forwards the request to the partition's replica or to the broker's actor.
+ * broker in their own process. It checks the permissions of the client on whose behalf a request is
+ * made, and forwards the request to the partition's replica or to the broker's actor.
  */
 public final class LocalBroker implements BrokerApi {
   private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.BROKER);

@@ -22,9 +22,9 @@ import java.util.function.Function;
 
 /**
  * Restores redundancy and balance without an operator. The active controller calls it periodically
- * to mark nodes as lost when they have been down for {@code tidemark.healing.replace-down-node-after}, to replace such nodes as voters of
- * the controller quorum, and to start the partition reassignments that {@link ReassignmentPlanner}
- * proposes.
+ * to mark nodes as lost when they have been down for {@code
+ * tidemark.healing.replace-down-node-after}, to replace such nodes as voters of the controller
+ * quorum, and to start the partition reassignments that {@link ReassignmentPlanner} proposes.
  *
  * <p>All progress is in the metadata log, so the next controller continues after a failover. Only
  * the waiting periods, such as a node's downtime, start again.

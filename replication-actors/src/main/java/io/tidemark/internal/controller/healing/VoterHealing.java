@@ -22,9 +22,10 @@ import java.util.stream.Stream;
 
 /**
  * Keeps the controller quorum at full strength by changing its voters automatically. A voter whose
- * disk was replaced is added again with its new data directory. A voter that has been down for {@code tidemark.healing.replace-down-node-after}, or that an operator is draining (emptying before its removal), is replaced by another node.
- * A quorum of fewer than three voters grows to three once there are enough nodes, unless an
- * operator has removed a voter on purpose.
+ * disk was replaced is added again with its new data directory. A voter that has been down for
+ * {@code tidemark.healing.replace-down-node-after}, or that an operator is draining (emptying
+ * before its removal), is replaced by another node. A quorum of fewer than three voters grows to
+ * three once there are enough nodes, unless an operator has removed a voter on purpose.
  *
  * <p>Invariant: when a voter is replaced, its successor is recorded in the metadata before the old
  * voter is removed. A replacement takes two separate changes, and a controller failover between

@@ -29,7 +29,8 @@ import java.util.Set;
  * all ISRs and moves its leaderships. It is unfenced when it returns with current metadata. A
  * broker that announces a controlled shutdown hands over its leaderships first.
  *
- * <p>This class also confirms and revokes the leases that nodes hold for fast failover. Such a lease is a node's time-limited assurance that no other node has taken over its entities.
+ * <p>This class also confirms and revokes the leases that nodes hold for fast failover. Such a
+ * lease is a node's time-limited assurance that no other node has taken over its entities.
  */
 public final class BrokerLiveness {
   private final BrokerSessions sessions;

@@ -10,7 +10,8 @@ import java.util.UUID;
 
 /**
  * Tracks each broker's last heartbeat on the active controller, to find the brokers whose sessions
- * have timed out. This state is only in memory, so a new controller gives every broker a full session timeout for its next heartbeat.
+ * have timed out. This state is only in memory, so a new controller gives every broker a full
+ * session timeout for its next heartbeat.
  *
  * <p>Time during which the controller itself was paused, for example by garbage collection, is not
  * counted, because it could not read heartbeats then.

@@ -22,8 +22,9 @@ import java.util.stream.Collectors;
 
 /**
  * Handles AlterPartition on the active controller, with which a partition's leader proposes a new
- * set of in-sync replicas (KIP-497, KIP-903, KIP-966). A proposal is rejected if its leader epoch, partition epoch or broker epoch is outdated, or if it includes a follower that has since been fenced or restarted. Otherwise a
- * replica that lacks committed records could later be elected.
+ * set of in-sync replicas (KIP-497, KIP-903, KIP-966). A proposal is rejected if its leader epoch,
+ * partition epoch or broker epoch is outdated, or if it includes a follower that has since been
+ * fenced or restarted. Otherwise a replica that lacks committed records could later be elected.
  */
 public final class IsrAlteration {
   private IsrAlteration() {}

@@ -30,8 +30,9 @@ import java.util.TreeMap;
  * has the highest leader epoch, and among those the replica with the highest end offset (KIP-966).
  *
  * <p>It asks the live replicas where their logs end, and decides when all replicas have answered.
- * If some do not answer, it chooses among the others after the timeout for brokers' heartbeats, or after 15 times as long if the quorum was rebuilt. The answers are only kept in
- * memory, so a new controller asks again.
+ * If some do not answer, it chooses among the others after the timeout for brokers' heartbeats, or
+ * after 15 times as long if the quorum was rebuilt. The answers are only kept in memory, so a new
+ * controller asks again.
  */
 public final class UncleanElections {
   static final long ASK_AGAIN_NANOS = 200_000_000;

@@ -24,11 +24,11 @@ import java.util.Set;
  * only on the metadata, so a new controller continues where the last one stopped, and every node
  * can display it.
  *
- * <p>In order of priority, it moves replicas off nodes that have been down for {@code tidemark.healing.replace-down-node-after} or are
- * being drained (emptied by an operator before their removal), adds missing replicas, and gives
- * each state machine partition a replica on a node that runs the state machine's type. It then
- * moves replicas off disks that are more than 90% full, spreads replicas over racks, and evens out the numbers of replicas and
- * leaders.
+ * <p>In order of priority, it moves replicas off nodes that have been down for {@code
+ * tidemark.healing.replace-down-node-after} or are being drained (emptied by an operator before
+ * their removal), adds missing replicas, and gives each state machine partition a replica on a node
+ * that runs the state machine's type. It then moves replicas off disks that are more than 90% full,
+ * spreads replicas over racks, and evens out the numbers of replicas and leaders.
  *
  * <p>Invariants: only draining a node lowers the number of replicas, and no in-sync replica is
  * removed before all target replicas are in sync. Partitions that an operator has assigned by hand

@@ -25,8 +25,10 @@ import java.util.TreeMap;
 /**
  * Manages the topics that store replicated state machines and the entity journal, on the active
  * controller. Users do not create these topics themselves. Instead, a node tells the controller
- * when it starts a state machine type or the journal. This class then creates the topic if necessary, as a compacted topic without retention limits or unclean elections, and records that the node runs the type or journal. A state machine type can be removed
- * only when no registered node runs it.
+ * when it starts a state machine type or the journal. This class then creates the topic if
+ * necessary, as a compacted topic without retention limits or unclean elections, and records that
+ * the node runs the type or journal. A state machine type can be removed only when no registered
+ * node runs it.
  */
 public final class StateTopicChanges {
   private static final ControllerResponse DONE = new ControllerResponse.Done(ErrorCode.NONE);

@@ -26,8 +26,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Handles, on the active controller, the requests to delete a topic, add partitions to it, and read or change its
- * settings. Requests are idempotent, so clients can retry them after a timeout.
+ * Handles, on the active controller, the requests to delete a topic, add partitions to it, and read
+ * or change its settings. Requests are idempotent, so clients can retry them after a timeout.
  */
 public final class TopicChanges {
   private static final Done DONE = new Done(ErrorCode.NONE);

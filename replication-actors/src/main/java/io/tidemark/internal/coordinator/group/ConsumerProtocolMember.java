@@ -19,8 +19,8 @@ import java.util.stream.Stream;
  * based on an outdated assignment.
  *
  * <p>Invariant: the member epoch increases whenever the consumer gets a new assignment or revokes a
- * partition. The epoch in an offset commit therefore identifies the assignment under which the records were
- * read.
+ * partition. The epoch in an offset commit therefore identifies the assignment under which the
+ * records were read.
  */
 final class ConsumerProtocolMember {
   private static final long NANOS_PER_MS = 1_000_000;

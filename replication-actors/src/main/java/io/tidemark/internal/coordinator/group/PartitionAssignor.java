@@ -23,7 +23,9 @@ import java.util.UUID;
  *
  * <p>Normally, it also gives the partitions that have the same number in different topics to one
  * member, as Kafka's range assignor does. This applies to topics with the same subscribers and the
- * same number of partitions, which are the ones that can be joined by key. It is not done for a group that consists only of KIP-848 consumers, unless one of them asks for the {@code range} assignor.
+ * same number of partitions, which are the ones that can be joined by key. It is not done for a
+ * group that consists only of KIP-848 consumers, unless one of them asks for the {@code range}
+ * assignor.
  */
 final class PartitionAssignor {
   /** The members that subscribe to a topic, as indexes of {@link #ids}. Topics share equal ones. */

@@ -43,7 +43,8 @@ import java.util.UUID;
  *
  * <p>Replication uses the same {@link LeaderCore} as partitions do, except that a record is
  * committed by a majority of the voters instead of the in-sync replicas. This class also detects
- * when the leader should resign, because a majority has stopped fetching or its own disk is slower than the followers' and keeps delaying commits.
+ * when the leader should resign, because a majority has stopped fetching or its own disk is slower
+ * than the followers' and keeps delaying commits.
  */
 public final class QuorumLeader {
   private static final int CONTROL_BATCH_BYTES = 128;

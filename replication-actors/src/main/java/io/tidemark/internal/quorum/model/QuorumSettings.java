@@ -8,8 +8,8 @@ import io.tidemark.internal.replication.ReplicaSettings;
  * pre-vote, in which a voter first asks whether the others would elect it, prevents a needless
  * election.
  *
- * @param electionTimeoutMs a voter that knows no leader starts an election after a random time between this timeout and twice
- *     its value, in ms
+ * @param electionTimeoutMs a voter that knows no leader starts an election after a random time
+ *     between this timeout and twice its value, in ms
  * @param fetchTimeoutMs how long a follower waits for an answer to its fetches before it considers
  *     the leader dead, in ms. A leader resigns if no majority has fetched for 1.5 times this
  *     timeout, or longer if disks are slow

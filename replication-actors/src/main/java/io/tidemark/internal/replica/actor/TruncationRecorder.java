@@ -15,8 +15,8 @@ import java.util.function.Supplier;
  * Watches the writes of one replica for truncations. It reports each truncation to the broker,
  * which logs and counts it, and remembers the last five for the partition's page in the dashboard.
  *
- * <p>Invariant: a truncation is reported only once it is durable, but the report names the leader that the
- * replica followed when it decided to truncate.
+ * <p>Invariant: a truncation is reported only once it is durable, but the report names the leader
+ * that the replica followed when it decided to truncate.
  */
 public final class TruncationRecorder {
   private static final int MAX_RECENT = 5;

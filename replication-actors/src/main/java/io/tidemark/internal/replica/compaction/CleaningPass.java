@@ -23,9 +23,10 @@ import java.util.UUID;
  * <p>The pass first waits up to a second for the newest records to be committed. If it has to erase
  * deleted data or urgently free space, it also waits a limited time for those records to be
  * uploaded to the backup store. The {@code LogCleaner} then finds the records that newer ones have
- * replaced (the mark phase) and, if that frees enough space or deleted data must be erased, rewrites the surviving records (the sweep
- * phase). The work is done in small steps with pauses, to leave disk and CPU time for clients. The
- * pauses are omitted once the log has grown by a quarter during the pass.
+ * replaced (the mark phase) and, if that frees enough space or deleted data must be erased,
+ * rewrites the surviving records (the sweep phase). The work is done in small steps with pauses, to
+ * leave disk and CPU time for clients. The pauses are omitted once the log has grown by a quarter
+ * during the pass.
  *
  * <p>Invariant: at most one cleaner step or one log write of the pass is outstanding.
  */

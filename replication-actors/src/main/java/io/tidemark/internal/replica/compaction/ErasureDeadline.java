@@ -18,9 +18,9 @@ import io.tidemark.internal.log.compaction.CompactionSettings;
  * for a second run if the first one was incomplete.
  *
  * <p>Invariant: the deadline is computed from {@link ErasureProgress}, which records up to what
- * time deletions have been erased. That progress is part of the log's event-sourced state, and advances only when a run
- * has erased the deleted data or has found none. A restart therefore does not postpone the
- * deadline.
+ * time deletions have been erased. That progress is part of the log's event-sourced state, and
+ * advances only when a run has erased the deleted data or has found none. A restart therefore does
+ * not postpone the deadline.
  */
 record ErasureDeadline(CompactionSettings settings) {
   private static final long DAY_MS = 86_400_000;

@@ -16,9 +16,10 @@ import java.nio.ByteBuffer;
  * the offsets for a backup. Because all partitions are paused together, the offsets describe one
  * consistent moment.
  *
- * <p>The pause ends by itself after a timeout that the controller chooses, at most 20 seconds, so a failed controller cannot block commits indefinitely. If records were committed after a pause expired, the controller sees that the high
- * watermark has moved. Late, lost or repeated requests can therefore make a backup attempt fail,
- * but cannot make it inconsistent.
+ * <p>The pause ends by itself after a timeout that the controller chooses, at most 20 seconds, so a
+ * failed controller cannot block commits indefinitely. If records were committed after a pause
+ * expired, the controller sees that the high watermark has moved. Late, lost or repeated requests
+ * can therefore make a backup attempt fail, but cannot make it inconsistent.
  */
 public final class HighWatermarkPause {
 

@@ -29,9 +29,11 @@ import java.util.function.Consumer;
  * ends.
  *
  * <p>During a network partition, a new leader may have committed more records, and the old leader's
- * answer would cause a stale read. The leader therefore asks every replica that could have been elected, namely the in-sync and the eligible leader replicas (KIP-966), whether it is still in this leader epoch. This is Raft's read index (thesis §6.4), with the
- * electable replicas in place of a majority. Asking all these replicas once is called a round, and
- * the waiting requests share a round.
+ * answer would cause a stale read. The leader therefore asks every replica that could have been
+ * elected, namely the in-sync and the eligible leader replicas (KIP-966), whether it is still in
+ * this leader epoch. This is Raft's read index (thesis §6.4), with the electable replicas in place
+ * of a majority. Asking all these replicas once is called a round, and the waiting requests share a
+ * round.
  *
  * <p>Invariant: a round counts only for requests that arrived before it began. A replica's
  * confirmation therefore also counts for earlier rounds that are still in flight, but not for later

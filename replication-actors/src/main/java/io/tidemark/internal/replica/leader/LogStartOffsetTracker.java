@@ -25,7 +25,9 @@ import java.util.List;
  *
  * <p>Invariants: only committed records are deleted. A deletion is confirmed only when all in-sync
  * replicas have applied it, so that the records cannot reappear after a failover. If there is an
- * object store, a deletion waits until the records have been uploaded, unless the free disk space is below {@code tidemark.storage.min-free-space}. Tiered storage removes local records only after their upload, even on a full disk.
+ * object store, a deletion waits until the records have been uploaded, unless the free disk space
+ * is below {@code tidemark.storage.min-free-space}. Tiered storage removes local records only after
+ * their upload, even on a full disk.
  */
 public final class LogStartOffsetTracker {
   private static final int MAX_WAITING = 1_000;

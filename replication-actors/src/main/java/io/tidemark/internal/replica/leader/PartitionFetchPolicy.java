@@ -10,9 +10,10 @@ import io.tidemark.internal.replication.throttle.TokenBucket;
 import java.util.Map;
 
 /**
- * The rules by which a partition's leader treats fetches. Only assigned replicas whose broker epoch, the number of their broker's registration, is current may fetch as followers, and those outside the ISR are throttled. A consumer that is
- * not in the leader's rack is redirected to an in-sync follower in the consumer's rack, if such a
- * follower has the requested offset (KIP-392).
+ * The rules by which a partition's leader treats fetches. Only assigned replicas whose broker
+ * epoch, the number of their broker's registration, is current may fetch as followers, and those
+ * outside the ISR are throttled. A consumer that is not in the leader's rack is redirected to an
+ * in-sync follower in the consumer's rack, if such a follower has the requested offset (KIP-392).
  */
 public final class PartitionFetchPolicy implements FetchPolicy {
   private final InSyncReplicas isr;

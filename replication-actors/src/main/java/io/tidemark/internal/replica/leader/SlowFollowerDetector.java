@@ -20,7 +20,8 @@ import java.util.Map;
  * <p>A follower is <i>late</i> when it takes too long to acknowledge records that the majority
  * already has. The delays of consecutive slow writes add up and one quick write clears them, which
  * distinguishes a degraded follower from a briefly busy one. A late follower goes <i>on
- * probation</i>, and must keep up for a while before it may rejoin, unless the ISR needs it to reach a majority or {@code min.insync.replicas} again.
+ * probation</i>, and must keep up for a while before it may rejoin, unless the ISR needs it to
+ * reach a majority or {@code min.insync.replicas} again.
  *
  * <p>Three rules keep the ISR from flapping. The time limit grows with the majority's own latency,
  * pauses of the leader's process do not count, and probation gets longer if a follower is soon late

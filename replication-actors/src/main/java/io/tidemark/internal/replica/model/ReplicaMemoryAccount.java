@@ -8,9 +8,9 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.RecordBatch;
 
 /**
- * Charges a replica's idempotent producer state and the record batches that wait for its disk to the node's memory
- * budget. When memory is short, it tells the leader to reject new producers or further writes, so
- * that clients cannot exhaust the heap.
+ * Charges a replica's idempotent producer state and the record batches that wait for its disk to
+ * the node's memory budget. When memory is short, it tells the leader to reject new producers or
+ * further writes, so that clients cannot exhaust the heap.
  */
 public final class ReplicaMemoryAccount {
   /** The estimated heap size of one producer's state, with entries for its last five batches. */

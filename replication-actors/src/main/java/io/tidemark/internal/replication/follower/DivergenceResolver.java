@@ -17,7 +17,8 @@ import java.util.List;
  * <p>After a failover, a follower may have uncommitted records that the new leader never received,
  * and the new leader writes other records at those offsets. Usually the follower truncates its log
  * where the last common leader epoch ends (KIP-101). If the logs have nothing in common, it
- * restarts with an empty log at the leader's log start offset. This class reports the decision to operators, and returns it as an event for the event-sourced log, which the caller persists.
+ * restarts with an empty log at the leader's log start offset. This class reports the decision to
+ * operators, and returns it as an event for the event-sourced log, which the caller persists.
  *
  * <p>Invariant: a partition's follower truncates records below its own high watermark only after an
  * unclean election. If the leader lacks such records for any other reason, the follower keeps its

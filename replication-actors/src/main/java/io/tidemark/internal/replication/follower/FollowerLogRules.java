@@ -14,9 +14,9 @@ import java.util.List;
 
 /**
  * The stateless checks with which a follower keeps a corrupt fetch response out of its log: batches
- * must be intact, continue at the log's end offset, and have leader epochs that neither decrease nor exceed the current leader's. This class
- * also calculates the offset at which a follower truncates a log that has diverged from its
- * leader's.
+ * must be intact, continue at the log's end offset, and have leader epochs that neither decrease
+ * nor exceed the current leader's. This class also calculates the offset at which a follower
+ * truncates a log that has diverged from its leader's.
  */
 public final class FollowerLogRules {
   private FollowerLogRules() {}

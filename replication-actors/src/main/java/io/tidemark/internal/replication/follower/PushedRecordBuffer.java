@@ -10,10 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Buffers records that a leader has pushed to a follower, until the follower has finished its current disk write. For
- * Tidemark's internal topics, such as those of state machines, the leader sends each append to
- * in-sync followers without waiting for the next fetch, as an additional response to an earlier
- * fetch. This lowers commit latency.
+ * Buffers records that a leader has pushed to a follower, until the follower has finished its
+ * current disk write. For Tidemark's internal topics, such as those of state machines, the leader
+ * sends each append to in-sync followers without waiting for the next fetch, as an additional
+ * response to an earlier fetch. This lowers commit latency.
  *
  * <p>Invariant: pushed records are accepted only if the follower's log ends in the leader's epoch
  * and has not been truncated since that fetch. The log is then a prefix of the leader's, so any

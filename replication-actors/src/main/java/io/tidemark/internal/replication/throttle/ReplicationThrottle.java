@@ -12,7 +12,8 @@ import java.util.function.LongFunction;
  * @param toFollowers limits the bytes per second that the node's leaders send to out-of-sync
  *     followers
  * @param fromLeaders limits the bytes per second that the node's out-of-sync followers receive
- * @param turns limits how many followers that are more than 1,000 records behind fetch at the same time
+ * @param turns limits how many followers that are more than 1,000 records behind fetch at the same
+ *     time
  * @param nearTurns limits how many of the other out-of-sync followers fetch at the same time
  * @param restores limits how many replicas download a backup at the same time. The limit is
  *     separate so that a hanging object store cannot keep followers from catching up

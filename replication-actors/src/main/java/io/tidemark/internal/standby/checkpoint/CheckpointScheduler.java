@@ -14,8 +14,9 @@ import java.util.function.Supplier;
 /**
  * Decides when a replica of a state machine or journal partition writes or deletes its checkpoint.
  * A checkpoint is a saved copy of the in-memory indexes that the replica has built from its log, so
- * that a restart need not replay the whole log. A new checkpoint is written when the log has grown by at least 16 MiB and by at least the size of a checkpoint, when the node stops gracefully, and when the log has been compacted beyond the stored
- * checkpoint's offset.
+ * that a restart need not replay the whole log. A new checkpoint is written when the log has grown
+ * by at least 16 MiB and by at least the size of a checkpoint, when the node stops gracefully, and
+ * when the log has been compacted beyond the stored checkpoint's offset.
  *
  * <p>The last rule has two reasons. A checkpoint contains application data, such as replies to
  * commands and the IDs of entities, which must not stay on disk after compaction has erased it from

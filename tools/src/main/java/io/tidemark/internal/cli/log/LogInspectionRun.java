@@ -105,7 +105,9 @@ final class LogInspectionRun {
       damages++;
       out.unreadable(
           file.getKey().toString(),
-          "damaged at position " + file.getValue() + "; the writes from there on cannot be replayed after a power loss");
+          "damaged at position "
+              + file.getValue()
+              + "; the writes from there on cannot be replayed after a power loss");
     }
     List<String> selected =
         storage.persistenceIds().stream().filter(id -> ids.isEmpty() || ids.contains(id)).toList();

@@ -39,8 +39,8 @@ import java.util.Set;
  * member stops reading and joins again. A member whose offsets are committed by transactions fails
  * instead, because it could otherwise process a record twice.
  *
- * <p>Invariants: at most one heartbeat and one offset commit are outstanding. The member neither reads nor
- * commits a partition that it has reported as given up.
+ * <p>Invariants: at most one heartbeat and one offset commit are outstanding. The member neither
+ * reads nor commits a partition that it has reported as given up.
  */
 public final class GroupMemberCore {
   private static final long NANOS_PER_MS = 1_000_000;

@@ -26,9 +26,11 @@ import java.util.UUID;
  * handles one request at a time, performs no I/O, and returns {@link ReaderEffect}s for its actor
  * to carry out.
  *
- * <p>Requests normally go to the leader, which may redirect the reader to an in-sync replica in the reader's rack (KIP-392). If that replica fails, the reader returns to the leader, which alone can decide
- * that an offset is out of range. If the leader's disk fails, the reader tries the other in-sync
- * replicas. A reader that was created for one specific broker fetches only from that broker.
+ * <p>Requests normally go to the leader, which may redirect the reader to an in-sync replica in the
+ * reader's rack (KIP-392). If that replica fails, the reader returns to the leader, which alone can
+ * decide that an offset is out of range. If the leader's disk fails, the reader tries the other
+ * in-sync replicas. A reader that was created for one specific broker fetches only from that
+ * broker.
  *
  * <p>Invariant: the reader never fetches from a leader whose epoch is older than that of the record
  * before the read position (KIP-320), because a deposed leader's log may end too early. The reader

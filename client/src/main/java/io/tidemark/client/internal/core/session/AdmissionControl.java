@@ -6,8 +6,9 @@ package io.tidemark.client.internal.core.session;
  * every request wait until it timed out (M23).
  *
  * <p>As in CoDel (Nichols and Jacobson, 2012), a burst is acceptable as long as the queue drains. A
- * queue that keeps growing counts as overloaded after 3 to 12 measurement intervals of at least 250 ms. Requests that would have to wait too long, typically more than 500 ms, are then rejected, which keeps the queue short.
- * Times are monotonic nanoseconds.
+ * queue that keeps growing counts as overloaded after 3 to 12 measurement intervals of at least 250
+ * ms. Requests that would have to wait too long, typically more than 500 ms, are then rejected,
+ * which keeps the queue short. Times are monotonic nanoseconds.
  *
  * <p>Invariant: an interval ends only when a reply arrives, and not on a timer. A GC pause or a
  * failover therefore counts as at most one interval, and is not mistaken for overload.

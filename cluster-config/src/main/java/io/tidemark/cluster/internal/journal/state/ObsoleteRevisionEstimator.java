@@ -26,7 +26,10 @@ final class ObsoleteRevisionEstimator {
     all = new Count(offset + 1, all.bytes() + bytes);
   }
 
-  /** Returns the total of superseded bytes so far that are known to lie below the offset up to which compaction may run. */
+  /**
+   * Returns the total of superseded bytes so far that are known to lie below the offset up to which
+   * compaction may run.
+   */
   long releaseBelow(long limit) {
     if (next.end() <= limit) {
       released = (all.end() <= limit ? all : next).bytes();

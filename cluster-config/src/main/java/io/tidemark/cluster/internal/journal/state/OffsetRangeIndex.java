@@ -49,7 +49,10 @@ final class OffsetRangeIndex {
     }
   }
 
-  /** Chooses the map entry for a tag or entity type. The choice is stable, because entries are never removed. */
+  /**
+   * Chooses the map entry for a tag or entity type. The choice is stable, because entries are never
+   * removed.
+   */
   private long keyOf(IndexKey term) {
     long own = term.indexKey();
     return terms.size() < MAX_TERMS || terms.containsKey(own)

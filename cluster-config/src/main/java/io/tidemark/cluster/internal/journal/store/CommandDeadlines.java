@@ -25,7 +25,10 @@ import java.util.function.Supplier;
  *
  * <p>A command that was reported as failed can still run if its deadline has not passed, or if it
  * was sent without one because the leader's clock was not yet known. A recovering entity that
- * merely read its highest sequence number could miss that write. After a failure, this class therefore makes recoveries ask for that sequence number with a command, which is ordered with the writes, until a later command has succeeded. That is enough because a node numbers its commands, and the leader never runs an earlier command after a later one (M5).
+ * merely read its highest sequence number could miss that write. After a failure, this class
+ * therefore makes recoveries ask for that sequence number with a command, which is ordered with the
+ * writes, until a later command has succeeded. That is enough because a node numbers its commands,
+ * and the leader never runs an earlier command after a later one (M5).
  */
 public final class CommandDeadlines {
   private static final long UNKNOWN = Long.MIN_VALUE;
@@ -34,7 +37,10 @@ public final class CommandDeadlines {
   private final LongSupplier nanos;
   private final Function<JournalCommand, CompletionStage<Result>> leader;
 
-  /** The leader's clock minus this node's monotonic clock. A slow reply makes it smaller, which is safe. */
+  /**
+   * The leader's clock minus this node's monotonic clock. A slow reply makes it smaller, which is
+   * safe.
+   */
   private volatile long aheadMs = UNKNOWN;
 
   private final AtomicLong failedCommands = new AtomicLong();

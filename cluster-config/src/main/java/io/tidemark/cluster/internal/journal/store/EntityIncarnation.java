@@ -17,7 +17,9 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>Each append tells the leader which sequence number the journal should currently have, so that
  * a second writer is detected. That is not always the actor's previous sequence number: Akka also
- * counts rejected writes, and a snapshot can be ahead of the stored events. This class remembers both the actor's and the journal's sequence number, so that such a gap is not mistaken for a conflict (J2).
+ * counts rejected writes, and a snapshot can be ahead of the stored events. This class remembers
+ * both the actor's and the journal's sequence number, so that such a gap is not mistaken for a
+ * conflict (J2).
  *
  * <p>Start an operation only after the previous one has completed.
  */
@@ -47,7 +49,8 @@ public final class EntityIncarnation {
   }
 
   /**
-   * Looks up where the entity's stored events end. A write that has failed before this call is either included or never stored.
+   * Looks up where the entity's stored events end. A write that has failed before this call is
+   * either included or never stored.
    *
    * @param snapshot the sequence number that the actor already has; 0 for none
    * @param known the heads, if this recovery has already read them after all of this node's writes

@@ -45,7 +45,8 @@ public final class EventStore {
   }
 
   /**
-   * Encodes events that a journal migration copies. Without events, the record only raises the entity's highest sequence number.
+   * Encodes events that a journal migration copies. Without events, the record only raises the
+   * entity's highest sequence number.
    *
    * @param origin a negative number that stands for that journal
    */
@@ -103,7 +104,8 @@ public final class EventStore {
   }
 
   /**
-   * @param since the requesting actor's {@link EntityIncarnation#since}, so that the deletion fails if the entity was purged meanwhile
+   * @param since the requesting actor's {@link EntityIncarnation#since}, so that the deletion fails
+   *     if the entity was purged meanwhile
    */
   public CompletionStage<Void> delete(String persistenceId, long toSequenceNr, long since) {
     return stream(persistenceId)

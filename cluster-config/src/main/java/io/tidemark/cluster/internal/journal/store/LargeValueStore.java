@@ -24,9 +24,12 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>The value is split into {@link LargeValuePart} records, which do not advance the entity's
  * sequence number. A final {@link LargeValueCommit} record makes it visible, so a crash never
- * exposes half a write (J1). Readers follow a link from each of an entity's records to the previous one. The commit record's link bypasses the parts, so that they are read only when the value is needed.
+ * exposes half a write (J1). Readers follow a link from each of an entity's records to the previous
+ * one. The commit record's link bypasses the parts, so that they are read only when the value is
+ * needed.
  *
- * <p>Invariant: although other entities' records may lie between the first part and the commit record, no other write to this entity's events (or to its durable state) does.
+ * <p>Invariant: although other entities' records may lie between the first part and the commit
+ * record, no other write to this entity's events (or to its durable state) does.
  */
 public final class LargeValueStore {
   /** Writers and readers have a whole value on the heap, several times. */

@@ -64,7 +64,8 @@ public final class SnapshotStore {
   }
 
   /**
-   * @param since the saving actor's {@link EntityIncarnation#since}, so that the save fails if the entity was purged meanwhile
+   * @param since the saving actor's {@link EntityIncarnation#since}, so that the save fails if the
+   *     entity was purged meanwhile
    */
   public CompletionStage<Void> save(String persistenceId, Snapshot snapshot, long since) {
     FieldWriter out = new FieldWriter();

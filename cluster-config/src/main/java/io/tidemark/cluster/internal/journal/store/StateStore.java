@@ -20,8 +20,9 @@ import java.util.concurrent.CompletionStage;
  * Reads, writes and deletes the state of Akka's {@code DurableStateBehavior} entities in the
  * replicated journal. This class is thread-safe.
  *
- * <p>An update succeeds only if its revision is exactly one above the stored revision, which detects a second writer. A
- * deletion is stored as a revision without a value, so revisions continue to increase after it.
+ * <p>An update succeeds only if its revision is exactly one above the stored revision, which
+ * detects a second writer. A deletion is stored as a revision without a value, so revisions
+ * continue to increase after it.
  */
 public final class StateStore {
   private final JournalPartitions streams;

@@ -19,7 +19,8 @@ import java.util.List;
  * retries, and the command, to detect a key that is reused for a different command.
  *
  * @param name the state machine's ID and the idempotency key, separated by a zero byte
- * @param usedMs when the command ran, on the partition's {@code MonotonicClusterTime}, a clock that counts elapsed milliseconds across failovers. The key's expiry is computed from it
+ * @param usedMs when the command ran, on the partition's {@code MonotonicClusterTime}, a clock that
+ *     counts elapsed milliseconds across failovers. The key's expiry is computed from it
  * @param digest a hash of the command if the command itself is omitted; otherwise 0
  * @param command the serialized command, or null if it was too large to be stored together with its
  *     events

@@ -23,9 +23,10 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Ensures that a command with an idempotency key runs only once within the time set by {@code MachineType.withIdempotencyRetention}, even
- * if the client restarts or the partition fails over. A repeated command gets the original reply
- * (M7), and a different command with the same key is rejected (M20).
+ * Ensures that a command with an idempotency key runs only once within the time set by {@code
+ * MachineType.withIdempotencyRetention}, even if the client restarts or the partition fails over. A
+ * repeated command gets the original reply (M7), and a different command with the same key is
+ * rejected (M20).
  *
  * <p>The leader commits the key and the reply together with the command's events. They stay in the
  * log, and each replica keeps only a compact {@link IdempotencyKeyIndex} in memory.

@@ -20,8 +20,9 @@ import java.util.function.Predicate;
  * when an ID joins or leaves the list.
  *
  * <p>A deployment can change the condition, so the log also has a status record for each list,
- * which names the version of the machine type ({@code MachineType.withVersion}) that built the list. A leader with another version rebuilds
- * the list in the background with a {@link ListBackfill}.
+ * which names the version of the machine type ({@code MachineType.withVersion}) that built the
+ * list. A leader with another version rebuilds the list in the background with a {@link
+ * ListBackfill}.
  *
  * <p>Invariant: as long as the status record names a version, every state change has been checked
  * against that version's condition. A leader that runs another version, or does not declare the

@@ -22,8 +22,9 @@ import java.util.function.Consumer;
  * and runs the remaining messages as commands in the order in which each partition sent them. An
  * instance lives for one leader epoch.
  *
- * <p>Invariant: the effects of messages commit atomically with the ID of the last message accepted from the sending partition,
- * so a batch that is resent after a failover takes effect only once (E4).
+ * <p>Invariant: the effects of messages commit atomically with the ID of the last message accepted
+ * from the sending partition, so a batch that is resent after a failover takes effect only once
+ * (E4).
  */
 public final class MessageReceiver {
   /** Runs messages. */

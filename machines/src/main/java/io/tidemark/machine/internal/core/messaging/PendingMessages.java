@@ -34,8 +34,9 @@ import java.util.stream.Stream;
  *
  * <p>Delivered messages are removed from the log without a tombstone for each. All messages to one
  * state machine type share a record key, but have a header that keeps compaction from replacing one
- * with the next. From time to time, the leader appends a record with the same key that names the offset of
- * the oldest unacknowledged message. Compaction then removes the messages below that offset (E4).
+ * with the next. From time to time, the leader appends a record with the same key that names the
+ * offset of the oldest unacknowledged message. Compaction then removes the messages below that
+ * offset (E4).
  */
 public final class PendingMessages {
   public static final char KIND = 'm';

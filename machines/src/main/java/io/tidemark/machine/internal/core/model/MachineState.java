@@ -12,8 +12,9 @@ import io.tidemark.machine.internal.reflect.ValueConverters;
  * @param number how many events have been applied to the state machine
  * @param state the application's state object, or null if this replica cannot compute it
  * @param fingerprint the hash that the state had when it was computed
- * @param otherVersion the highest declared version of the state machine type, other than the running one, that has written
- *     events since the last snapshot that this replica read; 0 if there is none
+ * @param otherVersion the highest declared version of the state machine type, other than the
+ *     running one, that has written events since the last snapshot that this replica read; 0 if
+ *     there is none
  * @param eventBytes the size of the state machine's records since its last snapshot
  * @param snapshotBytes the size of that snapshot
  * @param converters the application's custom serialization functions, whose classes are left out of

@@ -13,7 +13,8 @@ import java.util.List;
  *
  * @param id the ID of the state machine that owns the item
  * @param key identifies the item within that state machine, such as a timer's key
- * @param command the name that identifies the class of the failing command or external call in the log
+ * @param command the name that identifies the class of the failing command or external call in the
+ *     log
  * @param attempts how often the current leader has tried the item. For an external call, the
  *     attempts of earlier leaders count too
  */

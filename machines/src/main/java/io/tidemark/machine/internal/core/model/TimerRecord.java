@@ -14,7 +14,8 @@ import java.nio.ByteBuffer;
  * the state machine's events. External calls and failed messages are stored in this format too.
  *
  * @param id the ID of the state machine that owns the timer
- * @param startedMs when the timer was started, in {@link MonotonicClusterTime}, a clock that continues across the partition's failovers and restarts and is independent of wall clocks
+ * @param startedMs when the timer was started, in {@link MonotonicClusterTime}, a clock that
+ *     continues across the partition's failovers and restarts and is independent of wall clocks
  * @param progress an external call's ID and failed attempts; null unless the record holds such a
  *     call or its result
  * @param ending why the work has ended; null unless the record is the tombstone of an external

@@ -20,7 +20,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Records in a partition's log which empty (initial) state was defined by the application release that each leader ran.
+ * Records in a partition's log which empty (initial) state was defined by the application release
+ * that each leader ran.
  *
  * <p>A state machine's first event is applied to the empty state, and a deleted state machine
  * returns to it. If a release changed the initial balance from 0 to 10, replaying old events would

@@ -19,8 +19,9 @@ import java.util.List;
  *
  * <p>If a record is missing or an event handler throws, the instance drops its state and remembers
  * the reason (its fault), rather than serve wrong data. It does the same if the state's hash
- * differs from the hash that the leader stored with the event, provided that both nodes declare the same version of the state machine type. The
- * next readable snapshot makes the state machine available again (M15).
+ * differs from the hash that the leader stored with the event, provided that both nodes declare the
+ * same version of the state machine type. The next readable snapshot makes the state machine
+ * available again (M15).
  */
 final class MachineInstance<S> {
   /** A snapshot, and the state that this replica had when it was taken (M16). */

@@ -11,8 +11,9 @@ import java.util.TreeMap;
 
 /**
  * Collects the problems of individual state machines on one replica, for the status report and for
- * rate-limited warnings. There are two kinds. A <em>fault</em>, such as an event that cannot be applied, makes a state machine
- * unavailable on this replica. A <em>note</em>, such as a failed snapshot, leaves it available.
+ * rate-limited warnings. There are two kinds. A <em>fault</em>, such as an event that cannot be
+ * applied, makes a state machine unavailable on this replica. A <em>note</em>, such as a failed
+ * snapshot, leaves it available.
  */
 public final class MachineProblems {
   private static final int SHOWN = 10;

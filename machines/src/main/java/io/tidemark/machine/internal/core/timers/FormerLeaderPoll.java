@@ -20,8 +20,8 @@ import java.util.function.Consumer;
  * attempt's outcome (E17). An instance lives for one leader epoch.
  *
  * <p>The wait is bounded, because every attempt has a timeout, and a replica is no longer asked
- * once it is out of sync or has not answered for three seconds. A leader that has crashed is out of sync, so its calls are
- * repeated without waiting for it.
+ * once it is out of sync or has not answered for three seconds. A leader that has crashed is out of
+ * sync, so its calls are repeated without waiting for it.
  */
 final class FormerLeaderPoll {
   private static final long INTERVAL_NANOS = 100_000_000;

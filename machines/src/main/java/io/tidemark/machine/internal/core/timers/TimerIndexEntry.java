@@ -11,7 +11,8 @@ import io.tidemark.machine.internal.core.model.TimerRecord;
  * @param bits the packed fields, starting at the most significant bit: the due time in
  *     milliseconds, a number that identifies an external call's Java class, the base-2 logarithm of
  *     the record's size, the number of failed attempts under this leader, and whether the due time
- *     is wall-clock time rather than a reading of {@code MonotonicClusterTime}, the clock that measures timer delays across failovers
+ *     is wall-clock time rather than a reading of {@code MonotonicClusterTime}, the clock that
+ *     measures timer delays across failovers
  */
 public record TimerIndexEntry(long bits, long offset) implements Comparable<TimerIndexEntry> {
   static final int MAX_CALL_CLASS = 255;
