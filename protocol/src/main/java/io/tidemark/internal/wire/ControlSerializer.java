@@ -29,10 +29,10 @@ import java.nio.ByteBuffer;
 /**
  * The Akka serializer for {@link ControlMessage}s, the small messages between nodes such as
  * metadata requests. It encodes them as CBOR, with a fixed name instead of the class name as the
- * manifest. Unknown fields of a later release are skipped. A sender that knows its identity, such
- * as its cluster ID, puts it before the message, so that the receiving serializer can drop messages
- * from other clusters. The controller quorum's messages carry the identity as a field, and the
- * quorum checks it itself.
+ * manifest. Unknown fields of a later release are skipped. A sender that has a {@code
+ * NodeIdentity}, which includes its cluster ID, puts that identity before the message, so that the
+ * receiving serializer can drop messages from other clusters. The controller quorum's messages
+ * carry the identity as a field, and the quorum checks it itself.
  *
  * <p>It does not use Akka's Jackson serializer. That one needs Jackson's Scala module, which only
  * works with one minor version of Jackson, and applications may use another one.

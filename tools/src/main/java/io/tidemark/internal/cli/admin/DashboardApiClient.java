@@ -59,7 +59,7 @@ final class DashboardApiClient {
   IOException noAnswer(IOException cause) {
     String reason = cause instanceof UnknownHostException ? "unknown host" : cause.getMessage();
     return new IOException(
-        "no answer from %s: %s. Check that this is a node's management port (node --http)"
+        "no answer from %s: %s. Check that this is a node's management port (node --http), and that 'tidemark status' shows an active controller"
             .formatted(at, reason),
         cause);
   }

@@ -14,11 +14,12 @@ import java.util.function.Function;
  * make the leader differ from its followers (M14).
  *
  * <p>Every request is checked by hashing the state before and after the handler, but that hash
- * covers at most about 4,096 values, such as fields and collection elements. For a larger state,
- * this class therefore runs the handler on a copy first, and checks whether any part of the copy
- * has changed. That is expensive, so it checks only the first 8 requests of each command or query
- * class, then the 16th, the 32nd and so on, and every request once a mutation has been found.
- * States that take more than 256 KiB in the log are not checked in this way.
+ * covers only about 64 values, such as fields and collection elements, or 4,096 values for the
+ * first 64 events and every 64th event. For a state with more than 4,096 values, this class
+ * therefore runs the handler on a copy first, and checks whether any part of the copy has changed.
+ * That is expensive, so it checks only the first 8 requests of each command or query class, then
+ * the 16th, the 32nd and so on, and every request once a mutation has been found. States that take
+ * more than 256 KiB in the log are not checked in this way.
  */
 final class StateMutationDetector<S> {
   private static final int FIRST_CALLS = 8;
