@@ -356,6 +356,7 @@ class EmbeddedNodeTest {
     Level usual = ofActorSystem.getLevel();
     ofActorSystem.setLevel(Level.WARN);
     root.addAppender(log);
+    long stopBeganAt;
     try {
       List<Integer> ports = FreePorts.find(nodes);
       for (int index = 0; index < nodes; index++) {
@@ -363,6 +364,7 @@ class EmbeddedNodeTest {
       }
       assertPersists(systems.get(0));
       systems.forEach(it -> result(Tidemark.get(it).whenReady()));
+      stopBeganAt = System.currentTimeMillis();
       stopTogether();
     } finally {
       root.detachAppender(log);
@@ -371,18 +373,25 @@ class EmbeddedNodeTest {
 
     assertThat(log.list)
         .filteredOn(it -> it.getLevel().isGreaterOrEqual(Level.WARN))
+        .filteredOn(it -> nodes == 1 || it.getTimeStamp() < stopBeganAt || !isAboutPeers(it))
         .map(ILoggingEvent::getFormattedMessage)
         // The multi-node test kit on this module's class path has an older version.
         .filteredOn(it -> !it.contains("multi-node-testkit"))
         // Every Akka cluster logs this for a peer that has not started yet, or has just stopped.
         .filteredOn(it -> !it.matches("\\[outbound connection to .*StreamTcpException.*"))
-        // Artery logs this if a death watch notification is for a peer that stops at the same
-        // moment.
-        .filteredOn(it -> !it.contains("Reason: SystemMessageDelivery stopped with"))
         // On a busy host, a voter can run for more than 5 s before or after the other voters.
         .filteredOn(it -> !it.matches(".*no controller for \\d+ s: .* did not answer: .*"))
-        // A leaving successor and the coordinator's own node may both ask for the handover.
-        .filteredOn(it -> !it.startsWith("unhandled event HandOverToMe"))
         .isEmpty();
+  }
+
+  /**
+   * When all members stop at once, Akka's remoting, singletons and sharding may warn about
+   * whichever peer has exited first. This excludes Tidemark's own warnings, and those about a
+   * shutdown phase that has timed out.
+   */
+  private static boolean isAboutPeers(ILoggingEvent event) {
+    String logger = event.getLoggerName();
+    return !logger.startsWith("io.tidemark.")
+        && (logger.contains(".remote.") || logger.contains(".cluster."));
   }
 }
