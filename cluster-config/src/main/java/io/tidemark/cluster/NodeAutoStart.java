@@ -26,7 +26,10 @@ final class NodeAutoStart extends AbstractExtensionId<Extension> {
     return new Extension() {};
   }
 
-  /** A system that joins other members is probably no unit test, and they expect a node on it. */
+  /**
+   * Logs why no node starts, and warns if the actor system then joins other members. Such a system
+   * is probably not a unit test, and the other members expect it to run a node.
+   */
   private static void reportSkipped(ExtendedActorSystem system, String reason) {
     LOG.debug("No Tidemark node starts with {}, because {}", system.name(), reason);
     if (AutoStartPolicy.decidesForMember(system.settings().config())) {

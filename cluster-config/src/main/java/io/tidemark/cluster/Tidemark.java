@@ -47,7 +47,8 @@ public final class Tidemark implements Extension {
       try {
         return new Tidemark(Node.start(system));
       } catch (RuntimeException | Error e) {
-        // Otherwise it could join the Akka cluster, and the other nodes would rely on it.
+        // Otherwise the actor system could join the Akka cluster without a working node, and the
+        // other nodes would rely on it.
         CoordinatedShutdown.get(system).runAll(new NodeFailed());
         system.terminate();
         throw e;
@@ -67,8 +68,9 @@ public final class Tidemark implements Extension {
   }
 
   /**
-   * The shutdown begins first, so that a callback cannot replace its exit code. It then waits for
-   * the callbacks, so that the application learns the reason.
+   * Shuts the actor system down after a fatal failure. The shutdown begins before the application's
+   * failure callbacks run, so that they cannot replace its exit code, but waits for them, so that
+   * the application learns the reason.
    */
   private void end(NodeFailure failure) {
     LOG.error(

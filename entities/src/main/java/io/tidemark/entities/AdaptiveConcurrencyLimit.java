@@ -54,7 +54,10 @@ final class AdaptiveConcurrencyLimit {
   }
 
   /**
-   * @param inFlight when the call was sent. With a later count, the limit would oscillate
+   * Records a reply, and adjusts the limit at the end of each measuring interval.
+   *
+   * @param inFlight the number of requests in flight when this request was sent. Using the count at
+   *     the time of the reply would make the limit oscillate
    */
   void answered(long latency, long timeout, int inFlight, long now) {
     intervalStart = answers++ == 0 ? now : intervalStart;

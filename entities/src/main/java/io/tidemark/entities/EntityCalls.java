@@ -131,8 +131,8 @@ public final class EntityCalls {
     private final long caller = pool.currentTask();
 
     /**
-     * Whether the caller has the result. It may then have callbacks, which must not run under the
-     * lock.
+     * Whether the future has been returned to the caller. From then on it may have callbacks, so it
+     * must not be completed under the lock.
      */
     private boolean isReturned;
 

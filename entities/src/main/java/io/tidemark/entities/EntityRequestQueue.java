@@ -69,7 +69,7 @@ final class EntityRequestQueue {
   private final Set<Call> holdingSlots = new LinkedHashSet<>();
   private int waiting;
 
-  /** The latest start of a call that was answered in time. */
+  /** The time at which the newest of the requests that were answered in time was sent. */
   private long newestAnswered;
 
   private long probeAt;
@@ -113,7 +113,10 @@ final class EntityRequestQueue {
     return waiting > 0;
   }
 
-  /** Call it every 50 ms while calls wait. */
+  /**
+   * Frees overdue slots, and rejects or starts queued requests. Call this every 50 ms while
+   * requests are waiting.
+   */
   void timePassed(long now) {
     freeOverdueSlots(now);
     for (Entity entity : List.copyOf(entities.values())) {

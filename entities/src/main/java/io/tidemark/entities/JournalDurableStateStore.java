@@ -128,7 +128,10 @@ final class JournalDurableStateStore
             });
   }
 
-  /** Includes deleted states, which keep their revision, but not the offsets of projections. */
+  /**
+   * Lists the IDs of durable states, including deleted states, which keep their revision. The
+   * states in which projections store their offsets are left out.
+   */
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
     return new PersistenceIdSources(stores, StreamId.Kind.STATE)

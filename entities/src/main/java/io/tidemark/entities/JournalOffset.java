@@ -28,7 +28,8 @@ public final class JournalOffset extends Offset {
   }
 
   /**
-   * @throws IllegalArgumentException when the offset is of another kind, or lacks a slice
+   * @throws IllegalArgumentException if the offset comes from another kind of journal, or does not
+   *     cover all requested slices
    */
   static JournalOffset startOf(Offset from, JournalTopic journal, int minSlice, int maxSlice) {
     if (from.equals(Offset.noOffset())) {

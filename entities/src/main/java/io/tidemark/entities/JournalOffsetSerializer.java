@@ -15,7 +15,10 @@ final class JournalOffsetSerializer extends SerializerWithStringManifest {
   /** Called by Akka through reflection. */
   public JournalOffsetSerializer() {}
 
-  /** Two digits: the JDBC offset store has four characters for the ID, a colon and the manifest. */
+  /**
+   * The ID has only two digits, because the JDBC offset store has just four characters for the ID,
+   * a colon and the manifest.
+   */
   @Override
   public int identifier() {
     return 77;

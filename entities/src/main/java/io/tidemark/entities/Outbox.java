@@ -75,7 +75,10 @@ import java.util.function.Function;
 public final class Outbox {
   private static final int MAX_RECORDS_IN_TRANSACTION = 10_000;
 
-  /** A member that was just stopped needs a moment to leave its group. */
+  /**
+   * How often to try deleting the consumer group. A consumer that was just stopped needs a moment
+   * to leave it.
+   */
   private static final int REMOVE_ATTEMPTS = 60;
 
   private static final Duration REMOVE_PAUSE = Duration.ofMillis(250);
@@ -208,7 +211,7 @@ public final class Outbox {
                 .run(log.system()))
         .exceptionally(
             failure -> {
-              // Only the failure of the stream's own actor gets past the restarts.
+              // The stream restarts after ordinary failures, so its own actor must have failed.
               FatalFailureMonitor.get(log.system()).failed("outbox " + log.name(), failure);
               return Done.getInstance();
             })
@@ -303,7 +306,8 @@ public final class Outbox {
                     REMOVE_PAUSE, log.system(), () -> deleteGroup(log, attempts - 1));
               }
               if (error == ErrorCode.INVALID_REQUEST && attempts > 1) {
-                // The group is idle, but its offsets protect it from an operator's clean-up.
+                // An outbox's group cannot be deleted while it has offsets, to protect it from an
+                // operator's cleanup. Delete the offsets first.
                 return log.client()
                     .thenCompose(it -> it.admin().deleteGroupOffsets(log.group(), log.topic()))
                     .handle((done, failed) -> attempts - 1)

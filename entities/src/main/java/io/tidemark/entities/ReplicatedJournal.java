@@ -202,7 +202,7 @@ public final class ReplicatedJournal {
                                 () -> new JournalException(ErrorCode.REQUEST_TIMED_OUT, late))));
   }
 
-  /** The fold of an entity's events up to a moment. */
+  /** Computes an entity's past state by applying its events up to a point in time. */
   private final class PointInTimeFold<E, S> {
     private static final int EVENTS_PER_TASK = 16;
 
@@ -241,7 +241,11 @@ public final class ReplicatedJournal {
               stores.serializers());
     }
 
-    /** Empty for a new entity, or one whose first writes were rejected. */
+    /**
+     * Loads the snapshot from which to start when event 1 is missing. The result is empty for a new
+     * entity or one whose first writes were rejected. The stage fails if a snapshot is needed but
+     * none is usable for the requested time.
+     */
     private CompletionStage<Optional<Snapshot>> insteadOfFirstEvents(
         SnapshotStore snapshots, long deletedTo) {
       String entity = id.persistenceId();
@@ -270,14 +274,17 @@ public final class ReplicatedJournal {
                               }));
     }
 
-    /** Unlike {@link Instant#toEpochMilli}, it takes {@link Instant#MAX}. */
+    /**
+     * Converts the moment to epoch milliseconds. {@link Instant#toEpochMilli} would overflow for
+     * {@link Instant#MAX}.
+     */
     private long millis() {
       return TimeUnit.MILLISECONDS.convert(Duration.between(Instant.EPOCH, moment));
     }
 
     private CompletionStage<S> fold(S start, Source<StoredEvent, NotUsed> events) {
 
-      // Streams allow no null, which is a usual empty state.
+      // Wrap the state in a pair, because the empty state is often null, which streams forbid.
       return ForeignStages.detach(
               events
                   .takeWhile(it -> !Instant.ofEpochMilli(it.timestamp()).isAfter(moment))

@@ -176,7 +176,7 @@ record ScalaJournalQueries(JournalQueries queries, Persistence persistence)
     return future(queries.<E>loadEnvelope(id, sequenceNr));
   }
 
-  /** It fails with the plain cause, which Java's stages wrap. */
+  /** Converts a stage to a Scala future, unwrapping the cause of a failure. */
   static <T> Future<T> future(CompletionStage<T> stage) {
     scala.concurrent.Promise<T> result = scala.concurrent.Promise.apply();
     stage.handle(

@@ -354,7 +354,7 @@ public final class JournalMigration {
         projections);
   }
 
-  /** The work may block for hours. */
+  /** Runs the work on a dedicated thread, because it may block for hours. */
   private static <T> CompletionStage<T> onOwnThread(Supplier<T> work) {
     ExecutorService thread = Executors.newSingleThreadExecutor();
     try {

@@ -64,10 +64,13 @@ public final class MigrationCommand {
   private static final Map<String, Plugins> NAMES =
       Map.of("tidemark", Plugins.TIDEMARK, "jdbc", Plugins.JDBC, "r2dbc", Plugins.R2DBC);
 
-  /** A last round can be too short to notice an application that still writes. */
+  /**
+   * How long the source must stay unchanged before the migration finishes. The last round of
+   * copying alone can be too short to notice that the application is still writing.
+   */
   private static final Duration QUIET = Duration.ofSeconds(2);
 
-  /** Between rounds, and between lines of progress. */
+  /** The pause between rounds of copying, and the minimum interval between progress lines. */
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final List<String> options;
@@ -130,7 +133,7 @@ public final class MigrationCommand {
       system.terminate();
       ForeignStages.detach(system.getWhenTerminated()).toCompletableFuture().join();
     }
-    // After the node's last lines of log, so that they do not hide it.
+    // Print the result after the shutdown, so that the node's last log lines do not bury it.
     out.printf(Locale.ROOT, "%n%s%n", result);
     return code;
   }
@@ -217,7 +220,7 @@ public final class MigrationCommand {
   }
 
   private static ActorSystem<Void> start(Config config) {
-    // Seed nodes would name the application's actor system.
+    // Ignore the seed nodes, whose addresses contain the application's actor system name.
     Config own = ConfigFactory.parseString("akka.cluster.seed-nodes = []").withFallback(config);
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "migration", own);
     Tidemark.get(system).joinCluster(system::terminate);

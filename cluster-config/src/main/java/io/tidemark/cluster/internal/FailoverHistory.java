@@ -39,17 +39,17 @@ public final class FailoverHistory {
     totalDowntime = totalDowntime.plus(failover.downtime());
   }
 
-  /** The last 100, the newest first. */
+  /** Returns up to 100 of the latest failovers, newest first. */
   public synchronized List<Entry> recent() {
     return List.copyOf(recent);
   }
 
-  /** How many there were in all. */
+  /** Returns the number of failovers since the node started. */
   public synchronized long count() {
     return count;
   }
 
-  /** The sum of {@link Entry#downtime} over all of them. */
+  /** Returns the sum of {@link Entry#downtime} over all failovers since the node started. */
   public synchronized Duration totalDowntime() {
     return totalDowntime;
   }

@@ -15,19 +15,22 @@ import java.util.concurrent.ThreadLocalRandom;
  * therefore below the ephemeral range that the operating system uses for outgoing connections, and
  * each JVM claims its own block of ports so that parallel tests do not collide.
  */
-@SuppressWarnings("AddressSelection") // It is an address, not a name.
+@SuppressWarnings("AddressSelection") // HOST is an IP address, so there is only one to select.
 public final class FreePorts {
   private static final String HOST = "127.0.0.1";
   private static final int FIRST = 20_000;
   private static final int BLOCKS = 24;
   private static final int BLOCK_PORTS = 500;
 
-  /** The test kit gives the two ports after a configured one to its other nodes. */
+  /**
+   * The distance between the ports that are handed out. The test kit uses the two ports after a
+   * configured port for its other nodes.
+   */
   private static final int STEP = 3;
 
   private static final int STEPS = BLOCK_PORTS / STEP - 1;
 
-  /** Bound to the block's first port until the process ends. It accepts no connections. */
+  /** Reserves this JVM's block by staying bound to its first port until the process exits. */
   private static final Socket CLAIM = claimBlock();
 
   private static int turn;
@@ -35,7 +38,7 @@ public final class FreePorts {
   private FreePorts() {}
 
   /**
-   * Different ports, all free now.
+   * Returns distinct ports that are currently free.
    *
    * @throws IllegalStateException if too few are free
    */

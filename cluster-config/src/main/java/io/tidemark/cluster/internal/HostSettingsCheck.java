@@ -31,7 +31,7 @@ public final class HostSettingsCheck {
   private static final String ROLES = "akka.cluster.roles";
   private static final String JOIN_GUARD = "akka.actor.deployment.\"/cluster/core/daemon\".mailbox";
 
-  /** For Akka's socket buffers, and the JDK's copies of Tidemark's heap buffers. */
+  /** The direct memory for Akka's socket buffers and the JDK's copies of heap buffers. */
   private static final long OTHER_DIRECT_BYTES = 3 << 20;
 
   /** The releases that either edition is tested with. Their numbers do not overlap. */
@@ -123,7 +123,10 @@ public final class HostSettingsCheck {
     }
   }
 
-  /** Each of Artery's three streams to a peer may hold a direct buffer of a whole frame. */
+  /**
+   * Checks that the JVM's direct memory suffices for the connections between voters. Each of
+   * Artery's three streams to a peer may hold a direct buffer of a whole frame.
+   */
   static void checkDirectMemory(Config config, long limit) {
     Config artery = config.getConfig("akka.remote.artery.advanced");
     long perPeer =

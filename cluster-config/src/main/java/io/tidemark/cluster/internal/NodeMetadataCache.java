@@ -45,7 +45,7 @@ public final class NodeMetadataCache {
     return image;
   }
 
-  /** Null while the quorum's leader is not known. */
+  /** Returns the active controller's address, or null while it is unknown. */
   public String controllerAddress() {
     return controllerAddress;
   }
@@ -70,7 +70,10 @@ public final class NodeMetadataCache {
                 .anyMatch(it -> it.id() == brokerId && !it.directoryId().equals(ownDirectory));
   }
 
-  /** A voter may have moved since it was recorded. */
+  /**
+   * Prefers the broker's registered address, because a voter's address may have changed since the
+   * quorum recorded it.
+   */
   private static String addressOf(Voter voter, MetadataImage metadata) {
     RegisteredBroker broker = metadata.brokers().get(voter.id());
     return broker == null ? voter.address() : broker.address();
@@ -81,7 +84,7 @@ public final class NodeMetadataCache {
     return voters.stream().map(voter -> addressOf(voter, image)).toList();
   }
 
-  /** The addresses of the brokers that run, as far as the controller knows. */
+  /** Returns the addresses of the brokers that are not fenced. */
   public List<String> unfenced() {
     return image.brokers().values().stream()
         .filter(it -> !it.fenced())
@@ -102,7 +105,10 @@ public final class NodeMetadataCache {
         .count();
   }
 
-  /** Whether this node is meant to vote, but cannot yet. */
+  /**
+   * Returns whether this node is meant to be a voter but cannot vote yet, for example because its
+   * storage directory is new.
+   */
   public boolean awaitsVote() {
     return awaitsVote;
   }
@@ -141,7 +147,10 @@ public final class NodeMetadataCache {
         && self.incarnation().getLeastSignificantBits() == incarnation.getLeastSignificantBits();
   }
 
-  /** The part of the incarnation that stays the same while this node runs. */
+  /**
+   * Identifies this process by the lower half of its incarnation ID, which stays the same when the
+   * broker registers again.
+   */
   public long process() {
     return incarnation.getLeastSignificantBits();
   }
@@ -151,7 +160,7 @@ public final class NodeMetadataCache {
     return topic == null ? "" : topic.name();
   }
 
-  /** The other brokers whose processes can be watched, by id. */
+  /** Returns the other brokers that have a port for crash detection, by broker ID. */
   public Map<Integer, PeerCrashDetector.Peer> peersIn(MetadataImage metadata) {
     Map<Integer, PeerCrashDetector.Peer> peers = new HashMap<>();
     for (RegisteredBroker broker : metadata.brokers().values()) {

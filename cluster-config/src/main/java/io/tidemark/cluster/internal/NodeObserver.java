@@ -8,9 +8,9 @@ import java.util.UUID;
  * peers. It is called on Tidemark's own threads and must not block.
  */
 public interface NodeObserver {
-  /** Newer committed metadata. */
+  /** Called with the current metadata when the observer is added, and then after each change. */
   void metadataChanged(MetadataImage metadata);
 
-  /** The process of this incarnation of a broker has ended. */
+  /** Called when the broker process with this incarnation ID is found to have exited. */
   void processEnded(UUID incarnation);
 }

@@ -40,7 +40,7 @@ public final class NodeStartHooks implements Extension {
     }
   }
 
-  /** An exception of a hook fails the start. */
+  /** Runs the registered hooks. If a hook throws, the node fails to start. */
   public synchronized void nodeStarts() {
     started = true;
     hooks.forEach(Runnable::run);

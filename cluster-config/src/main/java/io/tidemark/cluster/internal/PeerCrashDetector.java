@@ -29,7 +29,7 @@ import java.util.function.Function;
  * alarm moves leaderships but loses no data.
  */
 public final class PeerCrashDetector {
-  /** The longest pause before the next connection to a node. */
+  /** The maximum backoff between attempts to connect to a peer. */
   private static final long RETRY_NANOS = 500_000_000;
 
   private static final long FIRST_RETRY_NANOS = 1_000_000;
@@ -63,8 +63,9 @@ public final class PeerCrashDetector {
   private final Set<Integer> dead = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param resolver looks the host up on another thread, because a name server can be slow
-   * @param died gets broker and incarnation; it must not block
+   * @param resolver resolves a peer's host name on another thread, because DNS can be slow
+   * @param died receives the broker ID and incarnation ID of a peer that has exited, and must not
+   *     block
    */
   public PeerCrashDetector(
       ConnectionsExtension connections,
@@ -112,8 +113,8 @@ public final class PeerCrashDetector {
   }
 
   /**
-   * A process keeps its address, so its name is resolved only until the first connection. Then a
-   * slow name server cannot delay the detection of its end.
+   * Connects to a peer, resolving its host name only until a connection has succeeded. A process
+   * keeps its address, and slow DNS would delay the detection of a crash.
    */
   private void connect(Link link) {
     if (links.get(link.broker) != link) {
@@ -144,14 +145,15 @@ public final class PeerCrashDetector {
               });
       link.connection.closed().thenRun(() -> lost(link));
     } catch (IOException e) {
-      // This process has no socket left, which says nothing about the other one.
+      // A local failure, such as running out of sockets, does not mean that the peer has crashed.
       connections.schedule(RETRY_NANOS, () -> connect(link));
     }
   }
 
   /**
-   * The next connection shows whether the process has ended, or only this connection. The first
-   * retries are quick, because an ending process may close its port last.
+   * Handles a closed or failed connection by reconnecting, which shows whether the peer has exited.
+   * The first retries are quick, because an exiting process may close its listening port after its
+   * connections.
    */
   private void lost(Link link) {
     link.wasConnected |= link.connection.wasConnected();

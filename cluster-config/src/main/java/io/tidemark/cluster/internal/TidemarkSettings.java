@@ -88,7 +88,8 @@ public record TidemarkSettings(
   /**
    * Checks the settings of a node, its storage and its clients.
    *
-   * @throws IllegalArgumentException when one is wrong; names path, value and what is allowed
+   * @throws IllegalArgumentException if a setting is invalid. The message gives its path, its value
+   *     and the allowed values
    */
   public static TidemarkSettings check(Config config) {
     TidemarkClient.checkSettings(config);
@@ -258,9 +259,11 @@ public record TidemarkSettings(
   }
 
   /**
-   * Reads the settings of a system's node. A node without an id gets one for this run.
+   * Reads the node's settings. If no broker ID is configured, it derives a temporary ID from the
+   * actor system's UID.
    *
-   * @throws IllegalArgumentException when one is wrong; names path, value and what is allowed
+   * @throws IllegalArgumentException if a setting is invalid. The message gives its path, its value
+   *     and the allowed values
    */
   public static TidemarkSettings from(Config config, long systemUid) {
     String id = "tidemark.broker.id";
@@ -302,7 +305,8 @@ public record TidemarkSettings(
   private static Map<String, String> topicDefaults(SettingsReader read, int frame) {
     Map<String, String> defaults = read.all("tidemark.topic-defaults");
     try {
-      // Akka's default frames are too small for the usual limit. That is only a warning.
+      // Reject only a record size limit above the default. Even the default exceeds Akka's default
+      // frame size, and that case merely causes a warning.
       int usual = TopicConfig.DEFAULT.maxMessageBytes();
       String problem =
           TopicConfig.parse(defaults).maxMessageBytes() <= usual

@@ -36,7 +36,7 @@ final class ConcurrentWriterDetector {
     seen = versions();
   }
 
-  /** The copy may change these until the next call of {@link #requireUnchanged}. */
+  /** Permits changes to these entities until the next call of {@link #requireUnchanged}. */
   void allow(Collection<String> entities) {
     written.addAll(entities);
   }

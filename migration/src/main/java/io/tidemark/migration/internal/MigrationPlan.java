@@ -42,7 +42,7 @@ public record MigrationPlan(
     SourceRequirements expected) {
   /** The IDs of a journal's plugins. */
   public record Side(String journal, String query, String snapshotStore) {
-    /** Returns null unless the migration knows how these plugins store their data. */
+    /** Opens the journal for direct access, or returns null if its storage format is unknown. */
     StoredJournal open(ActorSystem<?> system, String sourceName) {
       Config config = system.settings().config();
       for (String plugin : List.of(journal, snapshotStore)) {

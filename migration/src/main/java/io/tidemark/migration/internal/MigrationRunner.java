@@ -145,7 +145,7 @@ public final class MigrationRunner {
     return source instanceof GenericPluginJournal;
   }
 
-  /** A round while the application writes to the source. */
+  /** Runs one round of copying and verification while the application may still be writing. */
   public void catchUp() {
     if (isPartial() && !plan.tags().isEmpty()) {
       throw MigrationErrors.ofSettings(
@@ -160,11 +160,11 @@ public final class MigrationRunner {
   }
 
   /**
-   * The last round. It fails with {@link ErrorCode#MIGRATION_NOT_READY} if it has come too early,
-   * and can then be repeated.
+   * Runs the last round. It fails with {@link ErrorCode#MIGRATION_NOT_READY} if the source is still
+   * changing or a projection is behind, and can then be repeated.
    *
-   * @param quiet the source must not change for at least this long
-   * @return the projections that have handled all their events
+   * @param quiet how long the source must stay unchanged
+   * @return the names of the projections that have handled all their events
    */
   public List<String> finish(Duration quiet) {
     try {
@@ -194,7 +194,8 @@ public final class MigrationRunner {
                 .formatted(behind));
       }
       if (plan.expected().closesSource()) {
-        // Only now, so that a call that comes too early does not stop the application.
+        // Close the source only after the checks, so that a premature attempt to finish does not
+        // make a running application's writes fail.
         source.setClosed(true);
         requireUnchanged(before);
       }
@@ -242,7 +243,8 @@ public final class MigrationRunner {
 
   private void round(Map<String, EntityFingerprint> fingerprints, boolean isLast) {
     known.addAll(fingerprints.keySet());
-    // Without a list, the target's own entities will fail the check, so a copy would only harm it.
+    // When all entities are migrated, also consider those that exist only in the target. If the
+    // application wrote them, verification will fail, so copying would only do damage.
     boolean isInUse =
         target.isInUse(List.copyOf(plan.ids().isEmpty() ? known : fingerprints.keySet()));
     boolean mayRemove = hadOnlyCopies && !target.hasFinished();
@@ -254,7 +256,7 @@ public final class MigrationRunner {
             "Migrations have closed both %s and %s. Let the last one finish, and then migrate from the journal that has the entities now",
             source.name(), target.name());
       }
-      // A database that an earlier migration has closed would refuse the copy, too.
+      // If an earlier migration has closed these tables, they would reject the copied rows too.
       target.setClosed(false);
     } else if (hadOnlyCopies && !isInUse && plan.ids().isEmpty()) {
       target.setClosed(true);
@@ -317,7 +319,7 @@ public final class MigrationRunner {
         });
     report();
     if (!failures.isEmpty()) {
-      // The next round takes those that the application has changed meanwhile.
+      // Ignore mismatches of entities that changed during this round. The next round copies them.
       Map<String, EntityFingerprint> now = sourceFingerprints();
       failures.keySet().removeIf(id -> !Objects.equals(fingerprints.get(id), now.get(id)));
     }
@@ -381,7 +383,10 @@ public final class MigrationRunner {
     listener.accept(counts);
   }
 
-  /** Notes an entity's difference and continues. Any other failure ends all threads. */
+  /**
+   * Processes entities in parallel, skipping those that have already failed. A failure that a
+   * concurrent write could explain is recorded for its entity, while any other aborts all workers.
+   */
   private static void forEach(
       List<String> ids, Map<String, String> failures, Consumer<String> work) {
     AtomicInteger next = new AtomicInteger();

@@ -47,7 +47,7 @@ record RecoveryVerifier(
   Proven events(String id, EntityFingerprint version, Proven earlier) {
     long to = version.highest();
     long deletedTo = source.deletedTo(id, to);
-    // Before the comparisons, so that an edit during them voids the proof.
+    // Take the hash before comparing, so that the next round notices a concurrent edit.
     long stamp = stamp(id, to);
     boolean continues =
         earlier.count() > 0
@@ -177,7 +177,9 @@ record RecoveryVerifier(
     }
   }
 
-  /** A checksum of recovered objects, so that no history must fit into the heap. */
+  /**
+   * A running checksum of recovered objects, which avoids holding an entity's history in memory.
+   */
   private static final class Digest {
     private final PayloadSerialization payloads;
     private final String id;
@@ -201,8 +203,8 @@ record RecoveryVerifier(
     }
 
     /**
-     * It ignores the order of bytes, because a serializer may write a set in any order. The
-     * comparison of the stored bytes is exact.
+     * Hashes a value's serialized bytes regardless of their order, because a serializer may write a
+     * set in any order. The stored payloads are compared separately.
      */
     private long contentOf(Object value) {
       ByteBuffer bytes;

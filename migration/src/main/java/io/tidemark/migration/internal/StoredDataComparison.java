@@ -92,7 +92,10 @@ final class StoredDataComparison {
     return wanted == found || !ofTarget.contains(Characteristic.TIMESTAMPS);
   }
 
-  /** A column of JSON changes the bytes, and so may a plugin that serializes again. */
+  /**
+   * Compares payloads, and deserializes them if their bytes differ. A JSON column, or a plugin that
+   * serializes the value again, can change the bytes without changing the value.
+   */
   private boolean isSame(String id, SerializedPayload wanted, SerializedPayload found) {
     if (wanted.equals(found)) {
       return true;

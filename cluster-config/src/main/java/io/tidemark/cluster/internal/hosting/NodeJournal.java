@@ -88,11 +88,15 @@ public final class NodeJournal implements JournalPartitions {
   private final Runnable ensureHosted;
   private final MemoryAdmissionQueue largeValues;
 
-  /** By partition, so that an unavailable one holds up no other. */
+  /**
+   * The reads that wait for memory. Each partition has its own queue, so that an unavailable
+   * partition does not delay the others.
+   */
   private final List<MemoryAdmissionQueue> pages;
 
   /**
-   * @param ensureHosted runs before each call
+   * @param ensureHosted starts hosting the journal on this node if necessary, and runs before each
+   *     command or query
    */
   NodeJournal(
       JournalTopic journal,
@@ -153,7 +157,7 @@ public final class NodeJournal implements JournalPartitions {
         host -> new JournalState(host, UUID.randomUUID()));
   }
 
-  /** Empty while the topic does not exist. */
+  /** Returns the journal's partitions, or an empty list while its topic does not exist. */
   public List<PartitionId> partitions() {
     MetadataImage image = broker.image();
     return image.topicsByName().containsKey(journal.topic())
@@ -173,7 +177,10 @@ public final class NodeJournal implements JournalPartitions {
     return call.whenComplete((result, failure) -> recoveries.decrementAndGet(partition));
   }
 
-  /** How many recoveries wait for unavailable partitions; 0 if no other partition works either. */
+  /**
+   * Returns how many entity recoveries are waiting for unavailable partitions, or 0 if all
+   * partitions are unavailable.
+   */
   public int stalledRecoveries() {
     int stalled = 0;
     boolean anyWorks = false;
@@ -282,7 +289,7 @@ public final class NodeJournal implements JournalPartitions {
   private CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk, long askedAt) {
     CompletableFuture<ReadStreamResponse> page = new CompletableFuture<>();
     reader.tell(new StreamReadActor.Read(partition, walk, askedAt, page::complete));
-    // Not in the reader's actor, because the caller deserializes the records.
+    // Switch threads, so that the caller's deserialization does not block the reader actor.
     return page.thenApplyAsync(it -> it, system.executionContext());
   }
 

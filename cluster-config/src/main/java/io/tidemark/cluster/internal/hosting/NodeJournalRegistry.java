@@ -65,7 +65,7 @@ public final class NodeJournalRegistry implements NodeObserver {
         journal, it -> new NodeJournal(it, system, settings, broker, standbys, () -> host(it)));
   }
 
-  /** Empty unless the topic exists, and is that of a journal. */
+  /** Returns the journal in this topic, or empty if the topic is missing or is not a journal's. */
   public Optional<NodeJournal> find(String topic) {
     return Optional.ofNullable(broker.image().topicsByName().get(topic))
         .filter(it -> TopicName.isOfJournal(topic))

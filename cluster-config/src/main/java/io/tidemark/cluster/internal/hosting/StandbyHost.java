@@ -55,7 +55,8 @@ public final class StandbyHost implements NodeObserver {
   private static final long CHECKPOINT_INTERVAL_BYTES = 16 << 20;
 
   /**
-   * A blocked handler or a slow disk must not hold up a stop, since a checkpoint is only a cache.
+   * How long a shutdown waits for checkpoints. They are only a cache, so a blocked handler or a
+   * slow disk must not hold the shutdown up.
    */
   private static final long CHECKPOINT_WAIT_SECONDS = 3;
 
@@ -94,10 +95,11 @@ public final class StandbyHost implements NodeObserver {
   }
 
   /**
-   * Hosts a topic's state from now on, and creates the topic if it does not exist. Returns at once.
+   * Starts running standbys for a topic's local replicas, and creates the topic if it does not
+   * exist. This method waits for neither.
    *
-   * @param dispatcher the path of its actors' dispatcher in the configuration
-   * @throws IllegalArgumentException if this node knows that the topic has other partitions
+   * @param dispatcher the configuration path of the dispatcher for the standby actors
+   * @throws IllegalArgumentException if the topic is known to have a different number of partitions
    * @throws IllegalStateException if this node already hosts the topic
    */
   public synchronized void host(
@@ -106,7 +108,8 @@ public final class StandbyHost implements NodeObserver {
       Function<ReplicatedStateContext, ReplicatedState> state) {
     String topic = declared.topic();
     Optional<String> conflict = declared.conflictIn(standbySet.image());
-    // Metadata from before the registration may have a topic that was removed since.
+    // Until this node has registered, its metadata may still contain a deleted topic, which must
+    // not count as a conflict.
     if (conflict.isPresent()
         && standbySet
             .image()
@@ -124,12 +127,12 @@ public final class StandbyHost implements NodeObserver {
     apply(standbySet.host(topic));
   }
 
-  /** This node's one client of a topic. Its reads go to this node's replicas. */
+  /** Returns this node's shared client for a topic, which prefers local replicas for reads. */
   public SessionClient client(String topic) {
     return clients.computeIfAbsent(topic, it -> new SessionClient(system, nodes, it, node.self()));
   }
 
-  /** The status of each replica here, from a moment ago. Never waits. */
+  /** Returns the status that each local standby last reported, without blocking. */
   public List<StandbyStatus> status() {
     return running.values().stream()
         .map(it -> it.status)
@@ -223,7 +226,7 @@ public final class StandbyHost implements NodeObserver {
     return instance == null || instance.status == null ? -1 : instance.status.applied();
   }
 
-  /** The partitions whose standbys could lead at once. */
+  /** Returns the partitions whose local standbys have caught up enough to take over as leader. */
   public synchronized List<PartitionId> loaded() {
     return standbySet.loaded(System.nanoTime());
   }

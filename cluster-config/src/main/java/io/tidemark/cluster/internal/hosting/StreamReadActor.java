@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  * which chooses the replica and decides when to retry.
  */
 final class StreamReadActor extends AbstractBehavior<Object> implements StreamReadCore.Port {
-  /** For a call to the journal with all its attempts. */
+  /** The timeout of a request to the journal, including all retries. */
   static final long TIMEOUT_NANOS = 30_000_000_000L;
 
   private static final long ATTEMPT_NANOS = 2_000_000_000;

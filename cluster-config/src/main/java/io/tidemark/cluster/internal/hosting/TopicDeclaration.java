@@ -15,7 +15,7 @@ import java.util.Optional;
  */
 public record TopicDeclaration(
     String topic, int partitions, Map<String, String> defaults, DeclaredRetention retention) {
-  /** The error for a topic with another number of partitions. */
+  /** Returns the error message for an existing topic with a different number of partitions. */
   public String conflictWith(int actual) {
     return "this code declares %s partitions, but topic '%s' has %s. Their number decides where each state is, and cannot change. Declare %s, or use a new name"
         .formatted(partitions, topic, actual, actual);

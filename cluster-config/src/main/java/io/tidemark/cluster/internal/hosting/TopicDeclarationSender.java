@@ -71,7 +71,8 @@ final class TopicDeclarationSender {
               declared.partitions(),
               replicas,
               declared.defaults());
-      // Without this thread's locks, because the broker's actor may run on the sender's thread.
+      // Send from another thread, because the broker's actor may run on the sender's thread and
+      // must not do so while this thread's locks are held.
       later(
           Duration.ZERO,
           () ->

@@ -37,12 +37,15 @@ public final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Co
 
   private static final Duration TICK = Duration.ofMillis(200);
 
-  /** For a member, which only checks that it is in the leader's cluster. */
+  /**
+   * The polling interval after joining, when the node only checks that it is still in the same
+   * cluster as the active controller.
+   */
   private static final Duration MEMBERS_TICK = Duration.ofNanos(ClusterJoinCore.FRESH_NANOS / 2);
 
   sealed interface Command {}
 
-  /** Asks a node in which cluster it is. */
+  /** Asks another node which cluster it has joined, if any. */
   @ControlMessage.Name("join-ask")
   record Ask(ActorRef<Answer> replyTo) implements Command, ControlMessage {}
 

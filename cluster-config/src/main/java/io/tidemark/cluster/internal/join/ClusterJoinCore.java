@@ -20,26 +20,31 @@ import java.util.stream.Stream;
  * when a majority of the voters has.
  */
 final class ClusterJoinCore {
-  /** Older answers are ignored. */
+  /** How long another node's answer about its membership stays valid. */
   static final long FRESH_NANOS = 1_000_000_000L;
 
-  /** A node that is silent for longer counts as down, if most voters answer. */
+  /** How long the leader waits for all nodes to answer before a majority of voters suffices. */
   static final long SILENCE_NANOS = 5_000_000_000L;
 
-  /** A leader that is in no cluster after this time forms none: it waits to be let into one. */
+  /**
+   * If the leader has neither formed nor joined a cluster after this time, it is assumed to be
+   * waiting for an existing cluster to admit it.
+   */
   private static final long BLOCKED_NANOS = 2 * SILENCE_NANOS;
 
-  /** Members see each other within seconds. After this time, a difference means two clusters. */
+  /**
+   * How long this node and the leader may report different oldest members before they count as
+   * being in different clusters. Within one cluster, they agree after a few seconds.
+   */
   static final long STRAY_NANOS = 15_000_000_000L;
 
-  /** A member that has found itself in the leader's cluster checks that only so often. */
+  /** How long a node stops asking after it has confirmed that it is in the leader's cluster. */
   static final long CONFIRMED_NANOS = 5_000_000_000L;
 
-  /** The next step. */
   sealed interface Decision {
     record Wait() implements Decision {}
 
-    /** Form a cluster. */
+    /** This node forms a new cluster by joining itself. */
     record Form() implements Decision {}
 
     record Join(String address) implements Decision {}
@@ -63,7 +68,10 @@ final class ClusterJoinCore {
   private final String self;
   private List<String> voters;
 
-  /** The voters, and the other brokers that run. Those may have outlived all voters. */
+  /**
+   * The addresses of the voters and of the other unfenced brokers, which may still be in a cluster
+   * after all voters have restarted.
+   */
   private List<String> nodes;
 
   private final Map<String, Answer> answers = new HashMap<>();
@@ -81,9 +89,9 @@ final class ClusterJoinCore {
   }
 
   /**
-   * @param recorded the voters that the quorum has recorded. Those of the settings may be gone for
-   *     good
-   * @param unfenced the brokers that run, as far as the controller knows
+   * @param recorded the addresses of the quorum's current voters, which may differ from the
+   *     configured voters
+   * @param unfenced the addresses of the brokers that are not fenced
    */
   void nodesChanged(List<String> recorded, List<String> unfenced) {
     voters = recorded;

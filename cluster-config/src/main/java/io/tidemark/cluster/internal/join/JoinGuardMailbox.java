@@ -48,7 +48,10 @@ public final class JoinGuardMailbox
   private static final Duration ANSWER = Duration.ofSeconds(10);
   private static final int MAX_HELD = 1_000;
 
-  /** An application that has no node after this time probably waits for the join. */
+  /**
+   * If the application has not started its Tidemark node after this time, it is probably waiting to
+   * join the cluster first, so the identity check must not wait for that node.
+   */
   private static final long LATE_NANOS = 10_000_000_000L;
 
   private record Admitted(Envelope join) implements akka.actor.NoSerializationVerificationNeeded {}
@@ -139,7 +142,10 @@ public final class JoinGuardMailbox
       return rejection.isEmpty();
     }
 
-    /** On another thread, because it may read the disk. */
+    /**
+     * Passes this node's identity check to the function on a blocking dispatcher, because the
+     * identity may be read from disk. The work is dropped if too many checks are pending.
+     */
     private void withOwnCheck(
         Function<Optional<ClusterIdentityCheck>, CompletionStage<Void>> work) {
       if (room.tryAcquire()) {

@@ -24,9 +24,9 @@ public final class StartupIdentity {
   private StartupIdentity() {}
 
   /**
-   * @param stored null before the directory exists
-   * @param isLate whether the application seems to start its node only after it has joined the Akka
-   *     cluster. So the join cannot wait for news from the quorum
+   * @param stored the storage directory's identity, or null if it has none yet
+   * @param isLate whether the application seems to start its node only after joining the Akka
+   *     cluster, in which case the join cannot wait for the quorum's metadata
    */
   public static ClusterIdentityCheck check(
       TidemarkSettings settings, String address, DirectoryIdentity stored, boolean isLate) {
@@ -44,7 +44,10 @@ public final class StartupIdentity {
     return new ClusterIdentityCheck(self, MetadataImage.EMPTY, Map.of(), false, isLate);
   }
 
-  /** Reads the directory without opening it. Empty if no node can start with these settings. */
+  /**
+   * Reads the identity without opening the node's storage. Returns empty if the settings are
+   * invalid or the directory is unreadable.
+   */
   static Optional<ClusterIdentityCheck> read(Config config, String address, boolean isLate) {
     try {
       TidemarkSettings settings = TidemarkSettings.from(config);
@@ -54,7 +57,8 @@ public final class StartupIdentity {
       return Optional.of(
           check(settings, address, exists ? DirectoryIdentity.read(directory) : null, isLate));
     } catch (IOException | StorageException | ConfigException | IllegalArgumentException e) {
-      // This member runs no node, or Tidemark.get reports the same error.
+      // No need to report this: either this member runs no node, or Tidemark.get will fail with the
+      // same error.
       return Optional.empty();
     }
   }

@@ -10,7 +10,9 @@ import io.tidemark.internal.stream.FieldWriter;
  * entity is looked up under its entity type.
  */
 public record IndexKey(StreamId.Kind kind, Attribute by, String name) {
-  /** The meaning of the name. */
+  /**
+   * What a key selects by, and thus whether its name is an entity type, a persistence ID or a tag.
+   */
   public enum Attribute {
     ALL,
     TYPE,

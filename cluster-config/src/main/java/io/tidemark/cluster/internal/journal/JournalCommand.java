@@ -19,25 +19,28 @@ import java.util.List;
  * It never deserializes events, so it does not need the application's classes.
  */
 public sealed interface JournalCommand {
-  /** For a condition that is not checked. */
+  /** Disables a check when it is given as the expected sequence number or offset. */
   long ANY = -2;
 
-  /** The most that a record takes in the log besides its key and its value. */
+  /** The maximum overhead of a record in the log, beyond its key and value. */
   int RECORD_BYTES = 160;
 
   /**
    * Appends all entries to a stream, or none if its head is not the expected one.
    *
-   * @param number the expected highest number, or {@link #ANY}
+   * @param number the expected highest sequence number, or {@link #ANY}
    * @param offset the expected offset of the last record, or {@link #ANY}
-   * @param since the entity must not have been purged at or after this offset; or {@link #ANY}
+   * @param since the append fails if the entity was purged at or after this offset; {@link #ANY} if
+   *     the writer has no such offset
    */
   record Append(String key, long number, long offset, long since, List<Entry> entries)
       implements JournalCommand {}
 
   /**
-   * @param number the stream's highest number becomes this one, unless it is higher already
-   * @param keepFrom the stream's records below this offset are no longer needed
+   * One record to append.
+   *
+   * @param number the stream's new highest sequence number, unless the current one is higher
+   * @param keepFrom the offset below which compaction may remove the stream's records
    * @param previous the offset of the record that readers visit after this one when they read
    *     backwards, or {@link #ANY} for the stream's current last record
    */
@@ -51,7 +54,7 @@ public sealed interface JournalCommand {
   }
 
   /**
-   * Removes all streams of an entity, with their highest numbers.
+   * Erases all streams of an entity, so that its sequence numbers restart.
    *
    * @param stateTag the tag of the entity's durable state, so that queries by this tag report the
    *     deletion
@@ -85,9 +88,11 @@ public sealed interface JournalCommand {
   /**
    * The leader's reply to a command.
    *
-   * @param head of the stream after the command; for a compaction limit, its number is the limit
-   * @param position the log's end for a {@link Recover}, or after a missed deadline; otherwise −1
-   * @param timeMs the leader's timestamp for new records, if there is a position
+   * @param head the stream's head after the command. For a compaction limit, its number is the
+   *     limit
+   * @param position the log end offset in the reply to a {@link Recover} or to a command that
+   *     missed its deadline, and −1 otherwise
+   * @param timeMs the leader's timestamp for new records, valid only if the position is not −1
    */
   record Result(boolean accepted, StreamHead head, long position, long timeMs) {
     public Result(boolean accepted, StreamHead head) {
@@ -155,7 +160,7 @@ public sealed interface JournalCommand {
   }
 
   /**
-   * @throws IllegalArgumentException when the bytes are no command
+   * @throws IllegalArgumentException if the bytes are not a valid command
    */
   static JournalCommand decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 public interface JournalPartitions {
   JournalTopic journal();
 
-  /** Runs a command once, however often it is sent. */
+  /** Runs a command on the partition's leader at most once, even if it has to be resent. */
   CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command);
 
   /**
@@ -41,7 +41,10 @@ public interface JournalPartitions {
    */
   CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, ScanRequest scan);
 
-  /** Reads from any replica that has committed the walk's offset. */
+  /**
+   * Reads a page of an entity's records, newest first, from any replica that has committed the
+   * offset at which the walk starts.
+   */
   CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk);
 
   /** Runs the load of a large value when the node has memory for it. Loads must not nest. */
@@ -49,9 +52,9 @@ public interface JournalPartitions {
     return load.get();
   }
 
-  /** The size that the records of one command can have, in bytes. */
+  /** Returns the maximum total size of one command's records, in bytes. */
   int maxBytes();
 
-  /** The broker ID that records name as their writer. */
+  /** Returns this node's broker ID, which is stored in records to identify their writer. */
   int node();
 }

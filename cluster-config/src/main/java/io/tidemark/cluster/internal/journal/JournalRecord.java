@@ -12,13 +12,17 @@ import java.util.Optional;
  * a durable state or a deletion. {@code docs/internals/storage-format.md} specifies the encoding.
  */
 public sealed interface JournalRecord {
-  /** The first bytes of a value have all fields except events, states and snapshots. */
+  /**
+   * The length of a value's prefix that suffices to decode its leading numeric fields, for readers
+   * that do not need the payload.
+   */
   int FIELDS_BYTES = 64;
 
   /**
-   * One atomic write. Without events, it only raises the highest number.
+   * One atomic write. Without events, it only raises the entity's highest sequence number.
    *
-   * @param node the writer's broker ID; negative for a copy from another journal
+   * @param node the writer's broker ID, or a negative number if a journal migration copied the
+   *     events
    */
   record Events(int node, List<StoredEvent> events) implements JournalRecord {
     public boolean migrated() {
@@ -33,8 +37,8 @@ public sealed interface JournalRecord {
   record LargeValuePart(ByteBuffer bytes) implements JournalRecord {}
 
   /**
-   * Stands for {@link Events} or a {@link State} that one record cannot take. See {@code
-   * LargeValueStore}.
+   * Completes a write of {@link Events} or a {@link State} that was split into chunks because it
+   * exceeds the record size. See {@code LargeValueStore}.
    *
    * @param firstPart the offset of the value's first chunk
    * @param tags the distinct tags of the events or the state
@@ -46,10 +50,10 @@ public sealed interface JournalRecord {
   record EventsDeleted(long toSequenceNr) implements JournalRecord {}
 
   /**
-   * A part of a snapshot. The parts follow each other in their stream, and count only with the
-   * last.
+   * A part of a snapshot. The parts are consecutive in their stream, and the snapshot becomes
+   * visible only when its last part is stored.
    *
-   * @param index from 0
+   * @param index the part's position in the snapshot, starting at 0
    */
   record SnapshotPart(long sequenceNr, long timestamp, int index, int count, ByteBuffer bytes)
       implements JournalRecord {
@@ -58,7 +62,10 @@ public sealed interface JournalRecord {
     }
   }
 
-  /** Hides the earlier snapshots within these inclusive limits. It also describes a search. */
+  /**
+   * Selects snapshots by inclusive bounds. As a record, it deletes the matching snapshots that
+   * precede it. It also serves as the criteria for loading a snapshot.
+   */
   record SnapshotRange(long minSequenceNr, long maxSequenceNr, long minTimestamp, long maxTimestamp)
       implements JournalRecord {
     public static final SnapshotRange ALL = new SnapshotRange(0, Long.MAX_VALUE, 0, Long.MAX_VALUE);
@@ -114,8 +121,8 @@ public sealed interface JournalRecord {
   }
 
   /**
-   * Decodes a value of a stream of events without its events and tags. So it may be cut after
-   * {@link #FIELDS_BYTES}.
+   * Decodes a record of an event stream but leaves out its events and tags, so the value may be
+   * truncated to {@link #FIELDS_BYTES}.
    */
   static JournalRecord fieldsOf(ByteBuffer value) {
     FieldReader in = new FieldReader(value);

@@ -27,7 +27,7 @@ public record MigrationJournalPartitions(JournalPartitions streams) implements J
 
   public static final long SINCE = Long.MAX_VALUE;
 
-  /** A closed partition refuses entities, which would continue from an incomplete history. */
+  /** Closes a partition to entities' recoveries and appends, or reopens it. */
   public CompletionStage<JournalCommand.Result> setClosed(int partition, boolean isClosed) {
     return run(
         partition,

@@ -41,7 +41,7 @@ public record ScanRequest(ScanFilter filter, LogPosition from, long until, int m
   }
 
   /**
-   * @throws IllegalArgumentException when the bytes are no scan
+   * @throws IllegalArgumentException if the bytes are not a valid scan request
    */
   public static ScanRequest decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);

@@ -38,7 +38,7 @@ public record ScannedRecord(
     VALID,
     PURGE,
 
-    /** A state whose newest revision is beyond the scan's end. */
+    /** A superseded revision of a durable state, whose newest revision is beyond the scan's end. */
     REPLACED
   }
 
@@ -75,7 +75,7 @@ public record ScannedRecord(
     return new ScannedRecord(id, offset, epoch, link, newStatus, newValue);
   }
 
-  /** Returns whether it has events that a migration has copied. */
+  /** Returns whether a journal migration copied this record's events from another journal. */
   public boolean isMigrated() {
     JournalRecord fields = value.hasRemaining() ? JournalRecord.fieldsOf(value) : null;
     return fields instanceof JournalRecord.Events write && write.migrated()
@@ -86,12 +86,12 @@ public record ScannedRecord(
     return status == Status.PURGE;
   }
 
-  /** Null without a value. */
+  /** Decodes the value, or returns null if it is empty. */
   public JournalRecord content() {
     return value.hasRemaining() ? JournalRecord.decode(value) : null;
   }
 
-  /** About the heap that it takes, and more than its encoded size. */
+  /** Estimates this record's heap usage. The estimate exceeds its encoded size. */
   public int bytes() {
     return OBJECT_BYTES + 3 * id.persistenceId().length() + value.remaining();
   }
@@ -144,7 +144,7 @@ public record ScannedRecord(
         copyOf(in.bytes()));
   }
 
-  /** A view would keep its whole page in memory. */
+  /** Copies a value, because a slice would keep the whole response buffer in memory. */
   private static ByteBuffer copyOf(ByteBuffer view) {
     return ByteBuffer.allocate(view.remaining()).put(view).flip();
   }

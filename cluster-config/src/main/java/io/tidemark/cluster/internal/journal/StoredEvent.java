@@ -24,7 +24,7 @@ public record StoredEvent(
     SerializedPayload payload,
     Optional<SerializedPayload> metadata) {
 
-  /** With its own length, so that a later release can add fields. */
+  /** Writes the event with a length prefix, so that a later release can add fields. */
   static void write(FieldWriter to, StoredEvent event) {
     FieldWriter out = new FieldWriter().number(event.sequenceNr).number(event.timestamp);
     out.text(event.writer).text(event.adapterManifest).list(event.tags, FieldWriter::text);

@@ -48,12 +48,15 @@ public record StreamId(Kind kind, String persistenceId) {
     return kind.prefix + persistenceId;
   }
 
-  /** As Akka computes it. */
+  /** Returns the entity's slice, computed in the same way as in Akka Persistence. */
   public int slice() {
     return Math.abs(persistenceId.hashCode() % SLICES);
   }
 
-  /** As Akka extracts it: the part before the first bar, and empty without one. */
+  /**
+   * Returns the part of the persistence ID before the first '|', or an empty string if there is no
+   * such separator, as Akka does.
+   */
   public String entityType() {
     return persistenceId.substring(0, Math.max(0, persistenceId.indexOf('|')));
   }

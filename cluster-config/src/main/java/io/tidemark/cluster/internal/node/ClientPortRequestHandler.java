@@ -45,10 +45,16 @@ import java.util.stream.Collectors;
  * sizes, wait times, and the size and number of requests to the controller.
  */
 final class ClientPortRequestHandler implements ClientRequestHandler {
-  /** The request goes on to the controller, and must fit into Artery's default frame. */
+  /**
+   * The maximum size of a controller request, which is forwarded and must therefore fit into
+   * Artery's default frame.
+   */
   private static final int MAX_CONTROLLER_BYTES = 200 << 10;
 
-  /** Leaves room for the requests of brokers, which wait in the same queues. */
+  /**
+   * Limits clients' pending controller requests, so that they cannot crowd out the brokers'
+   * requests in the same queues.
+   */
   private static final int MAX_CONTROLLER_REQUESTS = 1_000;
 
   private static final int MAX_WAIT_MS = 30_000;
@@ -104,7 +110,8 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
           caller, describe.topic(), found -> answer.accept(withClientPorts(found)));
     } else if (request instanceof ListTopics list) {
 
-      // The error says whether the broker's metadata is current.
+      // Describe no topic, just for the error code, which says whether the broker's metadata is
+      // current.
       broker.describeTopic(
           caller,
           null,

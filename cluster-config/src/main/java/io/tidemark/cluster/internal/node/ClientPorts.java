@@ -39,7 +39,7 @@ final class ClientPorts {
   private final PortListener nativePort;
   private final Optional<ClientPort> kafka;
 
-  /** Listens, but answers nothing yet. */
+  /** Binds the ports without serving requests yet. */
   ClientPorts(ActorSystem<?> system) {
     this.config = system.settings().config();
     this.failureMonitor = FatalFailureMonitor.get(system);
@@ -63,13 +63,13 @@ final class ClientPorts {
     return nativePort.number();
   }
 
-  /** Empty when there is no such port. */
+  /** Returns the address for Kafka clients, or an empty string if their port is disabled. */
   String kafkaAddress() {
     return kafka.map(ClientPort::address).orElse("");
   }
 
   /**
-   * @param ready connections are accepted when it has completed
+   * @param ready the ports start accepting connections when this stage completes
    */
   void serve(int brokerId, BrokerApi broker, CompletionStage<?> ready) {
     int maxFetchBytes = DataChannels.largestMessage(config);

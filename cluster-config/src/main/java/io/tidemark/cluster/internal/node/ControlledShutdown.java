@@ -40,8 +40,9 @@ final class ControlledShutdown {
   private final int brokerId;
 
   /**
-   * A second less than Akka gives the whole phase of the shutdown. Only a second for a node that
-   * was downed or has failed: it usually gets no answer, and it should restart soon.
+   * How long to wait for the handover: one second less than the timeout of Akka's shutdown phase. A
+   * node that was downed or has failed waits only one second, because it usually gets no answer and
+   * should restart soon.
    */
   private final Duration timeout;
 

@@ -79,7 +79,10 @@ import org.slf4j.Logger;
  * <p>Applications use it through {@code Tidemark}, while Tidemark's own modules use it directly.
  */
 public final class Node implements Extension {
-  /** For heartbeats, leases and the quorum: an application may block the default dispatcher. */
+  /**
+   * The dispatcher for heartbeats, leases and the quorum, which must keep running even if the
+   * application blocks the default dispatcher.
+   */
   public static final String CONTROL_DISPATCHER = "tidemark.control-dispatcher";
 
   private static final Props OWN_THREADS = DispatcherSelector.fromConfig(CONTROL_DISPATCHER);
@@ -119,10 +122,16 @@ public final class Node implements Extension {
   private final CompletableFuture<Done> released = new CompletableFuture<>();
   private final AtomicBoolean startAccepted = new AtomicBoolean();
 
-  /** Only the broker's actor uses it. Null before the first metadata. */
+  /**
+   * The runtime settings that were last applied to the throttles and quotas, or null before the
+   * first metadata. Only the broker's actor accesses this field.
+   */
   private RuntimeSettings appliedSettings;
 
-  /** Only for {@code Tidemark.get}, which ends the actor system when the start fails. */
+  /**
+   * Starts the node. Only {@code Tidemark.get} may call this, because it terminates the actor
+   * system if the start fails.
+   */
   public static Node start(ActorSystem<?> system) {
     return Id.INSTANCE.apply(system);
   }
@@ -220,7 +229,8 @@ public final class Node implements Extension {
     metadataCache.observe(standbys);
     this.journals = new NodeJournalRegistry(system, settings, broker, standbys, registered);
     metadataCache.observe(journals);
-    // Until it has registered, this node may have no ACLs, or old ones.
+    // With authorization, serve clients only after the registration, because until then this node's
+    // ACLs may be missing or outdated.
     clientPorts.serve(
         settings.brokerId(),
         broker,
@@ -251,12 +261,12 @@ public final class Node implements Extension {
     lifecycleLogger.startWaitsFor(this::awaitedForStart);
   }
 
-  /** Producers, readers and topics. */
+  /** Returns the node's shared client for producers, consumers and administration. */
   public TidemarkClient client() {
     return client;
   }
 
-  /** This node's broker, for modules that bring other protocols, or management. */
+  /** Returns this node's broker, for the modules that add other protocols or management. */
   public BrokerApi broker() {
     return broker;
   }
@@ -275,7 +285,6 @@ public final class Node implements Extension {
     return journals.of(JournalTopic.DEFAULT);
   }
 
-  /** The actor system in which this node runs. */
   public ActorSystem<?> system() {
     return system;
   }
@@ -290,7 +299,6 @@ public final class Node implements Extension {
     return gate.counts();
   }
 
-  /** This node's broker id. */
   public int brokerId() {
     return settings.brokerId();
   }
@@ -303,7 +311,10 @@ public final class Node implements Extension {
         && !isTerminated();
   }
 
-  /** The metadata cache outlives the actor system, and keeps describing the node as it last ran. */
+  /**
+   * Status methods must check this, because the metadata cache outlives the actor system and would
+   * still describe the node as running.
+   */
   private boolean isTerminated() {
     return system.whenTerminated().isCompleted();
   }
@@ -359,7 +370,10 @@ public final class Node implements Extension {
             .contains(cluster.selfMember().status());
   }
 
-  /** Null when the start is complete. */
+  /**
+   * Describes, for the log, what the node's start is waiting for, or returns null if it is
+   * complete.
+   */
   private String awaitedForStart() {
     if (metadataCache.image().backups().isClosed()) {
       return "the restore from tidemark.restore.from, which 'tidemark status' shows";
@@ -382,13 +396,18 @@ public final class Node implements Extension {
     return runsAllReplicas() ? null : "its replicas to start and recover their logs";
   }
 
-  /** The addresses of the voters that the quorum has recorded; at first, those of the settings. */
+  /**
+   * Returns the addresses of the current voters, or of the configured voters until the node has
+   * metadata.
+   */
   public List<String> voterAddresses() {
     List<String> recorded = metadataCache.voters();
     return recorded.isEmpty() ? settings.voters() : recorded;
   }
 
-  /** Completes when the node is ready for the first time; fails if its system ends before. */
+  /**
+   * Completes when the node first becomes ready, and fails if the node fails or shuts down first.
+   */
   public CompletionStage<Done> whenReady() {
     return ready.copy();
   }
@@ -417,8 +436,9 @@ public final class Node implements Extension {
   }
 
   /**
-   * The observer gets the present metadata first, then all news. The lower half of a broker's
-   * incarnation is the {@code longUid} of its actor system.
+   * Registers an observer, which receives the current metadata immediately and then every change.
+   * To match a broker to a cluster member, it can use the lower half of the broker's incarnation
+   * ID, which is the {@code longUid} of its actor system.
    */
   public void observe(NodeObserver observer) {
     metadataCache.observe(observer);
@@ -477,7 +497,7 @@ public final class Node implements Extension {
   }
 
   private void peerDied(int brokerId, UUID ended) {
-    // Null while the constructor runs.
+    // The crash detector can call this before the constructor has assigned the actor.
     if (actor != null) {
       actor.tell(new NodeActor.PeerDied(brokerId, ended));
     }
@@ -565,7 +585,7 @@ public final class Node implements Extension {
       released.completeAsync(Done::getInstance, system.executionContext());
     }
     crashDetector.watch(metadataCache.peersIn(newer));
-    // Null while the constructor runs.
+    // Metadata can arrive before the constructor has assigned the broker.
     if (broker != null && metadataCache.isRegistered(newer)) {
       disk.compareWith(newer, broker);
     }
@@ -578,7 +598,10 @@ public final class Node implements Extension {
     reportReady();
   }
 
-  /** On another thread: an application's callbacks must not run in the broker's actor. */
+  /**
+   * Signals readiness on another thread, so that the application's callbacks do not run in the
+   * broker's actor.
+   */
   private void reportReady() {
     if (!ready.isDone() && isReady()) {
       ready.completeAsync(Done::getInstance, system.executionContext());
@@ -586,8 +609,8 @@ public final class Node implements Extension {
   }
 
   /**
-   * The controller knows now how the last run ended. So the directory may take note of this run and
-   * of the cluster's id.
+   * Records this start and the cluster ID in the storage directory. This must wait for the
+   * registration, which tells the controller whether the previous run shut down cleanly.
    */
   private void acceptStart(UUID clusterId) {
     registered.complete(null);

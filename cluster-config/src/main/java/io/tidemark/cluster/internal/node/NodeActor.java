@@ -33,16 +33,16 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
 
   sealed interface Command {}
 
-  /** Hand over everything and stop taking part. */
+  /** Hands over the node's partition leaderships, and then its role as the active controller. */
   record Leave(ActorRef<BrokerActor.Left> replyTo) implements Command {}
 
-  /** For the broker, from within the process. */
+  /** Forwards a message from this process to the broker actor. */
   record ToBroker(BrokerMessage message) implements Command {}
 
-  /** An operator says that there has never been a quorum. */
+  /** An operator's request to form a new controller quorum with this node as its only voter. */
   record CreateQuorum() implements Command {}
 
-  /** The process of that incarnation of a broker was seen to end. */
+  /** Reports that another broker's process, identified by its incarnation ID, has exited. */
   record PeerDied(int brokerId, UUID incarnation) implements Command {}
 
   private record RestartController() implements Command {}

@@ -49,7 +49,10 @@ public final class NodeLogger extends Slf4jLogger {
                 : event));
   }
 
-  /** Akka's own lines quote persistence IDs and exception messages, too. */
+  /**
+   * Escapes control characters in a log event and its cause, because Akka's messages quote
+   * untrusted text such as persistence IDs.
+   */
   private static Object escape(Object event) {
     if (!(event instanceof Logging.LogEvent line)) {
       return event;
@@ -83,7 +86,7 @@ public final class NodeLogger extends Slf4jLogger {
       return isRepeated;
     }
     if (message.contains(" is irrecoverably failed. ")) {
-      // Akka gives these reasons whenever its stream to that node stops, so also at a shutdown.
+      // Akka logs this warning whenever its stream to a peer stops, which is normal at shutdown.
       return message.endsWith(" pending system messages.") && isShuttingDown();
     }
     if (message.contains(" Cluster not in use ") || message.startsWith("Flush timeout, ")) {

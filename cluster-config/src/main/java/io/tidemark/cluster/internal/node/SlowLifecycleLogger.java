@@ -47,7 +47,7 @@ final class SlowLifecycleLogger {
   private volatile String stop;
 
   /**
-   * @param initialDelay the time until the first line
+   * @param initialDelay how long a start or stop may take before it is logged
    */
   SlowLifecycleLogger(ActorSystem<?> system, int brokerId, Duration initialDelay) {
     this.failureMonitor = FatalFailureMonitor.get(system);
@@ -60,7 +60,7 @@ final class SlowLifecycleLogger {
   }
 
   /**
-   * @param what returns null when the start is complete
+   * @param what describes what the start is waiting for, or returns null once it is complete
    */
   void startWaitsFor(Supplier<String> what) {
     start = what;

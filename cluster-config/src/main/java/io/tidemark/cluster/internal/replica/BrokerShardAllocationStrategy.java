@@ -40,9 +40,9 @@ public final class BrokerShardAllocationStrategy
   }
 
   /**
-   * Returns {@code nowhere} when the broker does not run. It is not the ref of a region, so the
-   * coordinator ignores it, and the region asks again. A failed future would do the same, but log
-   * an error each time. An exception would end the coordinator.
+   * Returns the shard region on the broker's node, or dead letters if the broker is not running.
+   * The coordinator ignores dead letters, and the region asks again. A failed future would have the
+   * same effect but log an error each time, and an exception would crash the coordinator.
    */
   @Override
   public Future<ActorRef> allocateShard(

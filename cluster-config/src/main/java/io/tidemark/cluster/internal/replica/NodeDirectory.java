@@ -46,7 +46,10 @@ public final class NodeDirectory implements QuorumMemberDirectory {
   private static final Logger LOG = EscapingLogger.of(NodeDirectory.class);
   private static final String DUPLICATE = "duplicate-id";
 
-  /** A replacement may start while the old node stops. This covers a controlled shutdown. */
+  /**
+   * How long a new node waits for its broker ID to become free, because the node that it replaces
+   * may still be shutting down.
+   */
   private static final Duration OVERLAP = Duration.ofSeconds(20);
 
   private final ActorSystem<?> system;
@@ -208,7 +211,10 @@ public final class NodeDirectory implements QuorumMemberDirectory {
     }
   }
 
-  /** Stores a higher level. Call it for each new image, which repeats a write that has failed. */
+  /**
+   * Stores the feature level if it has risen. Call this on every metadata change, so that a failed
+   * write is retried.
+   */
   public void record(FeatureLevel level) {
     if (level.number() > directory.identity().level().number()) {
       writeUnlessBusy(
@@ -237,7 +243,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
       writeUnlessBusy(
           writingTime,
           () -> {
-            // A failed write waits for the next checkpoint, instead of recurring at each heartbeat.
+            // Set this first, so that a failed write is not retried at every heartbeat.
             lastCheckpoint = checkpoint;
             try {
               directory.recordTime(checkpoint);
@@ -249,7 +255,10 @@ public final class NodeDirectory implements QuorumMemberDirectory {
     }
   }
 
-  /** Skips the write while another one runs. The message that caused it comes again. */
+  /**
+   * Runs a write in the background, unless another write holds the same flag. Skipping is safe,
+   * because the message that triggered the write is repeated.
+   */
   private void writeUnlessBusy(AtomicBoolean running, Runnable write) {
     if (running.compareAndSet(false, true)) {
       blocking().execute(write);

@@ -98,7 +98,7 @@ public final class NodeReplicas {
     return running;
   }
 
-  /** A rate that an operator sets at run time replaces those of the node's settings. */
+  /** Updates the replication throttles. Rates set at run time override the configured rates. */
   public void limitBy(RuntimeSettings changed) {
     Optional<Long> receiving = changed.rate(settings.brokerId(), RuntimeSettings.FOLLOWER_RATE);
     throttle
@@ -145,8 +145,8 @@ public final class NodeReplicas {
   }
 
   /**
-   * Sharding starts the replica if it does not run. Before sharding has started, messages are lost,
-   * as on the way to a node that is down.
+   * Sends a message to a local replica, which Cluster Sharding starts if necessary. The message is
+   * dropped if neither the replica nor sharding is running.
    */
   public void tell(PartitionId partition, ReplicaMessage message) {
     ActorRef<ReplicaMessage> replica = running.find(partition);

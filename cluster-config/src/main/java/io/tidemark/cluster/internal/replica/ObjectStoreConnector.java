@@ -33,7 +33,10 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
   private static final Duration INTERVAL = Duration.ofSeconds(2);
   private static final String WORK = "The backup";
 
-  /** Longer than a controller waits for another owner of the folder. */
+  /**
+   * How long to wait for permission to write to the store. This exceeds the time for which a
+   * controller waits for another owner of the backup folder.
+   */
   private static final long ADMISSION_MS = 40_000;
 
   private final ActorSystem<?> system;
@@ -41,7 +44,7 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
   private final NodeMetadataCache metadataCache;
   private final TieredRecordsCheck tiered;
 
-  /** All three are null without a store. */
+  /** Null if no object store is configured, like the next two fields. */
   private final VerifiedSharedStore shared;
 
   private final FencedObjectStore fenced;
@@ -119,7 +122,8 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
         metadataCache.isRegistered(image())
             && hasStorage(settings.brokerId())
             && image().backups().status().enabled() != (archive != null);
-    // A new controller needs a moment to publish its setting.
+    // Report only a mismatch that two checks in a row have seen, because a new controller needs a
+    // moment to publish its setting.
     if (differs && differed) {
       BackgroundFailures.get(system)
           .report(

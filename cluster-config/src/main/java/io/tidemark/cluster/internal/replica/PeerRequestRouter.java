@@ -44,7 +44,10 @@ public record PeerRequestRouter(
     }
   }
 
-  /** Passes a request to this node's replica. Only the broker starts replicas, no request does. */
+  /**
+   * Passes a peer's request to the local replica, or rejects it if the replica is not running. A
+   * request never starts a replica; only the broker does.
+   */
   public void received(Ask ask) {
     if (isOfOtherBroker(ask.request(), ask.replyTo().path().address(), image.get())) {
       return;

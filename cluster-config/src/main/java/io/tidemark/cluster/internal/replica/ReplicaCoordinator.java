@@ -82,7 +82,7 @@ final class ReplicaCoordinator {
         nodes++;
       }
     }
-    // Akka does not wait on a single node.
+    // A single node needs no help, because Akka then does not wait for a successor.
     if (nodes > 1) {
       ForeignStages.detachInline(system.actorSelection(manager + "/singleton").resolveOne(TIMEOUT))
           .thenRun(() -> found.complete(Done.getInstance()));

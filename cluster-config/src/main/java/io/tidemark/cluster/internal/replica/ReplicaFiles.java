@@ -27,7 +27,9 @@ import java.util.function.BiConsumer;
  * broker's heartbeats.
  */
 public final class ReplicaFiles implements LogFileOperations {
-  /** Runs work one after the other, so that it leaves threads and the disk to readers. */
+  /**
+   * Runs file operations one at a time, so that they leave threads and disk bandwidth for readers.
+   */
   private final class SerialExecutor {
     private CompletionStage<?> last = CompletableFuture.completedFuture(null);
 

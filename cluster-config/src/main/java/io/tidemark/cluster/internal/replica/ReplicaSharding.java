@@ -84,8 +84,8 @@ public final class ReplicaSharding {
   }
 
   /**
-   * Without passivation. Messages to a replica's own ref do not count as activity, so Akka would
-   * stop busy replicas.
+   * Starts the shard region with passivation disabled. Messages that are sent directly to a replica
+   * do not count as activity, so Akka would otherwise passivate busy replicas.
    */
   static ReplicaSharding start(
       ActorSystem<?> system,
@@ -129,7 +129,7 @@ public final class ReplicaSharding {
   }
 
   /**
-   * @param broker the one on this node
+   * @param broker this node's broker ID
    */
   synchronized void tell(PartitionId partition, int broker, ReplicaMessage message) {
     String replica = PartitionReplica.persistenceId(partition, broker);
@@ -149,7 +149,10 @@ public final class ReplicaSharding {
     Adapter.toClassic(region).tell(PoisonPill.getInstance(), akka.actor.ActorRef.noSender());
   }
 
-  /** The partitions among these persistence ids that have a replica of this broker. */
+  /**
+   * Returns the partitions of the persistence IDs that name this broker's replicas, leaving out the
+   * metadata log.
+   */
   public static List<PartitionId> storedOn(int broker, List<String> persistenceIds) {
     Pattern name =
         Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-[0-9]{1,9}@" + broker);

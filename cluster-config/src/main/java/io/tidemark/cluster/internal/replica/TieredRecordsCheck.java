@@ -31,14 +31,17 @@ final class TieredRecordsCheck {
   private CompletableFuture<Boolean> passed = CompletableFuture.completedFuture(false);
 
   /**
-   * @param store null for none
+   * @param store the object store, or null if none is configured
    */
   TieredRecordsCheck(ActorSystem<?> system, ObjectStore store) {
     this.system = system;
     this.store = store;
   }
 
-  /** Answers at once. Until the check has passed, each call starts it again unless it runs. */
+  /**
+   * Returns whether the check has passed, without blocking. If it has not passed and is not
+   * running, this starts it in the background.
+   */
   synchronized boolean hasPassed(MetadataImage image, List<ReplicaStatus> replicas) {
     if (passed.isDone() && !passed.join()) {
       List<ReplicaStatus> tiered =

@@ -75,7 +75,10 @@ final class CustomMailboxGuard {
     suspended.remove(actor);
   }
 
-  /** Reads the lease under the lock, so that an outdated answer cannot undo a newer one. */
+  /**
+   * Suspends or resumes the guarded actors according to the lease. The lease is read under the
+   * lock, so that a thread with an outdated reading cannot undo a newer decision.
+   */
   synchronized void enforce(BooleanSupplier hasLease) {
     boolean mayRun = hasLease.getAsBoolean();
     for (ActorRefWithCell actor : List.copyOf(mayRun ? suspended : running)) {
@@ -89,7 +92,10 @@ final class CustomMailboxGuard {
     }
   }
 
-  /** Suspends the parents of entities that check the lease nowhere, and logs the remedy. */
+  /**
+   * Suspends a shard or singleton manager if neither its entity's mailbox nor its entity's
+   * dispatcher checks the lease, and logs how to correct the settings.
+   */
   void refuseUnprotected() {
     for (ActorRefWithCell parent : Set.copyOf(unchecked)) {
       for (ActorRef child : CollectionConverters.asJava(parent.children())) {

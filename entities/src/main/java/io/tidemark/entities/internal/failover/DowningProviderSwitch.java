@@ -38,7 +38,8 @@ final class DowningProviderSwitch {
     this.context = context;
     this.provider = Cluster.get(context.system()).downingProvider();
     this.gate = EntityLeaseGate.of(context.system());
-    // entity-failover.conf sets 1 ms. Akka itself applies any other margin, under every rule.
+    // A margin above the 1 ms of entity-failover.conf is the application's own. Akka always applies
+    // that margin, so do not add a second one.
     long ownMillis = provider.downRemovalMargin().toMillis();
     this.margin = ownMillis > 1 ? Duration.ZERO : stableAfter;
     if (ownMillis > 1) {
@@ -52,7 +53,8 @@ final class DowningProviderSwitch {
   }
 
   void follow(DowningRule rule) {
-    // Once this node has joined, Akka's cluster daemon has certainly created that actor.
+    // Wait until this node has joined, because before that Akka's cluster daemon may not have
+    // created the provider's actor, and the stop message would be lost.
     if (!stoppedOriginal && Cluster.get(context.system()).state().members().nonEmpty()) {
       stoppedOriginal = true;
       if (provider.downingActorProps().isDefined()) {
@@ -70,7 +72,10 @@ final class DowningProviderSwitch {
     }
   }
 
-  /** The application must not be able to delay a decision by blocking the default dispatcher. */
+  /**
+   * Keeps the provider's actor off the default dispatcher, where blocking application code could
+   * delay a downing decision.
+   */
   private static Props withDispatcher(Props props) {
     return props.deploy().dispatcher().isEmpty()
         ? props.withDispatcher("akka.actor.internal-dispatcher")

@@ -73,7 +73,10 @@ public final class EntityLeaseGate implements Extension {
     enabled = true;
   }
 
-  /** Returns true at most once, and only if no node has started. */
+  /**
+   * Returns whether the caller should create the actor that starts a node late. This is true at
+   * most once, and only if no node has started.
+   */
   boolean claimLateStart() {
     return !enabled && !lateStartClaimed.getAndSet(true);
   }
@@ -128,7 +131,8 @@ public final class EntityLeaseGate implements Extension {
   /** Returns whether that node, which may be this one, should get shards. */
   boolean isReady(Address node) {
     if (node.hasLocalScope()) {
-      // While a cluster starts, no node is a better choice, and a refused region logs warnings.
+      // If no other node is ready either, as at cluster startup, rejecting the local shard region
+      // would only make it log warnings.
       return isOpen() || readyOthers.isEmpty();
     }
     return !enabled || readyOthers.contains(hostPort(node));

@@ -29,7 +29,10 @@ final class EntityTree {
     return false;
   }
 
-  /** Tidemark's replicas and the shard coordinators must always run, so they do not count. */
+  /**
+   * Returns whether the actor is a shard or singleton manager whose children need the lease.
+   * Tidemark's replicas and the shard coordinators are exempt, because they must always run.
+   */
   static boolean hasEntities(ActorRefWithCell parent) {
     return is(parent, Shard.class)
         ? !parent.path().parent().name().equals(ReplicaSharding.KEY.name())
@@ -37,7 +40,10 @@ final class EntityTree {
             && !is(parent.getParent(), ClusterShardingGuardian.class);
   }
 
-  /** Shards and singleton managers also have children that belong to Akka. */
+  /**
+   * Returns whether the actor is an entity or singleton itself, rather than a descendant or one of
+   * Akka's helper actors under the same parent.
+   */
   static boolean isEntity(ActorRef actor) {
     String name = actor.path().name();
     return actor instanceof ActorRefWithCell child

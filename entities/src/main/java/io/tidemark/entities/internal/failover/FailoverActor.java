@@ -108,7 +108,10 @@ final class FailoverActor extends AbstractActorWithTimers {
             now());
   }
 
-  /** Waits for the node on another thread, because the downing provider may be needed earlier. */
+  /**
+   * Waits for the node's start on another thread, because this actor may have to run the downing
+   * provider in the meantime.
+   */
   @Override
   public void preStart() {
     FatalFailureMonitor.get(getContext().getSystem()).watch(getSelf());
@@ -206,7 +209,8 @@ final class FailoverActor extends AbstractActorWithTimers {
       if (event instanceof ClusterEvent.MemberRemoved removed
           && removed.previousStatus() == MemberStatus.down()
           && uid != cluster.selfUniqueAddress().longUid()) {
-        // KeepMajorityFallback relies on it: a removed member never takes this node for reachable.
+        // Without a quarantine, the removed member could see this node as reachable, and its
+        // KeepMajorityFallback could resume entities that have moved.
         quarantine(event.member().uniqueAddress());
       }
     }
@@ -306,7 +310,8 @@ final class FailoverActor extends AbstractActorWithTimers {
       UniqueAddress unique = member.uniqueAddress();
       if (unique.longUid() == fenced.uid()) {
         quarantine(unique);
-        // The transport ignores that when it has no connection to the member.
+        // Publish the event as well, because the transport ignores the quarantine when it has no
+        // connection to the member.
         getContext()
             .getSystem()
             .eventStream()

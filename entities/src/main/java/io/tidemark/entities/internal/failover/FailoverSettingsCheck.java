@@ -34,14 +34,14 @@ final class FailoverSettingsCheck {
   private static final String RETRIES = "akka.cluster.singleton.min-number-of-hand-over-retries";
   private static final String COORDINATOR_MAILBOX = "tidemark.entities.coordinator-mailbox";
 
-  /** The settings by which entities get the lease. */
+  /** The default mailbox types that make entities check the lease, by configuration path. */
   private static final Map<String, Class<?>> REQUIRED =
       Map.of(
           "akka.actor.default-mailbox.mailbox-type", InheritedMailbox.ForClassic.class,
           "akka.actor.mailbox.unbounded-deque-based.mailbox-type", InheritedMailbox.ForStash.class,
           "akka.actor.typed.default-mailbox.mailbox-type", InheritedMailbox.ForTyped.class);
 
-  /** The settings by which the streams of entities get the lease. */
+  /** The settings that make the streams of entities check the lease. */
   private static final Map<String, String> FOR_STREAMS =
       Map.of(
           "akka.actor.default-dispatcher.type", InheritedDispatcher.class.getName(),
@@ -82,9 +82,9 @@ final class FailoverSettingsCheck {
   }
 
   /**
-   * A singleton manager that runs out of retries restarts and starts its singleton. Akka makes the
-   * retries outlast its own removal margin, but does not know the one of {@link
-   * RemovalMarginQueue}.
+   * Checks that a singleton manager's handover retries outlast the delay of {@link
+   * RemovalMarginQueue}, which Akka does not know about. A manager that runs out of retries starts
+   * its singleton, which could then run on two nodes.
    */
   private static void checkRetries(Config config, String interval) {
     Duration margin = config.getDuration(EntityLeaseGate.STABLE_AFTER);
@@ -147,7 +147,10 @@ final class FailoverSettingsCheck {
     return List.copyOf(warnings);
   }
 
-  /** The path of the entities or singletons that such a deployment concerns; empty for none. */
+  /**
+   * Returns the path of the entities or singletons that a deployment with these path elements
+   * affects, or an empty list if it affects none.
+   */
   private static List<String> entityAt(List<String> names) {
     List<String> path = new ArrayList<>(names);
     path.addAll(List.of("*", "*", "*"));

@@ -43,7 +43,8 @@ public final class FastFailover extends AbstractExtensionId<FastFailover.Started
     FailoverSettingsCheck.warnings(config, system.provider().deployer()).forEach(LOG::warn);
     EntityLeaseGate gate = EntityLeaseGate.of(system);
     gate.enable();
-    // Akka lets a node leave when its handover takes too long, with entities that still work.
+    // If the handoff times out, Akka lets the node leave while its entities still run. Pause them
+    // before other nodes start them.
     CoordinatedShutdown.get(system)
         .addTask(
             FailoverSettingsCheck.END_OF_LEASE,
@@ -52,8 +53,8 @@ public final class FastFailover extends AbstractExtensionId<FastFailover.Started
               gate.end();
               return CompletableFuture.completedFuture(Done.getInstance());
             });
-    // Akka keeps the result of the first call, which must not be an entity's: see
-    // InheritedDispatcher.
+    // Akka caches the materializer's dispatcher on first use. If an entity were first, all users
+    // would get the entities' dispatcher (see InheritedDispatcher).
     SystemMaterializer.get(system).materializer().executionContext();
     system.systemActorOf(
         Props.create(FailoverActor.class, FailoverActor::new)

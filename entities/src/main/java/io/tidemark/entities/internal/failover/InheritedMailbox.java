@@ -126,8 +126,10 @@ public abstract class InheritedMailbox
   }
 
   /**
-   * A shard coordinator has a default mailbox if a deployment of the application hides ours.
-   * Replicas need no margin, because each of them can run only on the node that has its disk.
+   * Returns whether the actor must learn of a member's removal only after the removal margin. A
+   * shard coordinator gets here if the application's deployment settings hide Tidemark's
+   * coordinator mailbox. The replicas' coordinator is exempt, because a replica can run only on the
+   * node that has its files.
    */
   private static boolean needsRemovalMargin(ActorRef actor) {
     return (is(actor, ClusterSingletonManager.class) || is(actor, ShardCoordinator.class))

@@ -26,7 +26,7 @@ import scala.concurrent.duration.Duration;
  * pause of the process the entities may wake up before the timer does.
  */
 final class LeaseCheckingDispatcher extends Dispatcher implements CustomMailboxGuard.ChecksLease {
-  /** Empty until an actor needs the check. */
+  /** Holds null until the first actor starts whose lease this dispatcher must check. */
   private final AtomicReference<EntityLeaseGate> gate;
 
   LeaseCheckingDispatcher(MessageDispatcherConfigurator owner, MessageDispatcherConfigurator like) {

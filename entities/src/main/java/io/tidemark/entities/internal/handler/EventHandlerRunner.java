@@ -45,9 +45,9 @@ public final class EventHandlerRunner<E, R> {
   public static final Duration MAX_CALL = Duration.ofSeconds(30);
 
   /**
-   * The results for one record.
+   * The handler's results for one record, and the position after that record.
    *
-   * @param hasRecord false if the reader has only passed other records
+   * @param hasRecord false if this only reports progress past records that do not match
    */
   public record Handled<R>(int partition, LogPosition after, boolean hasRecord, List<R> results) {}
 
@@ -62,7 +62,7 @@ public final class EventHandlerRunner<E, R> {
   private final SerialHandlerInvoker invoker;
 
   /**
-   * @param name for operators, such as outbox/orders
+   * @param name the name that operators see, such as {@code outbox/orders}
    */
   public EventHandlerRunner(
       JournalStores stores,

@@ -164,7 +164,7 @@ public final class EventRetrier {
         LOG.warn("{} fails, and retries: {}", name, advice, cause);
       }
       backoffMs = Math.max(FIRST_BACKOFF_MS, Math.min(MAX_BACKOFF_MS, 2 * backoffMs));
-      // The failure is recorded first, so that the advice works as soon as it is shown.
+      // Record the failure first, or the skip command that the status suggests could be rejected.
       CompletionStage<?> recorded =
           isFailureRecorded ? CompletableFuture.completedFuture(null) : event.recordFailure();
       recorded.whenComplete(

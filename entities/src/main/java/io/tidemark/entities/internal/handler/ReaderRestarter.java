@@ -108,7 +108,9 @@ public final class ReaderRestarter {
         + (stores.block().equals(JournalStores.DEFAULT_BLOCK) ? "" : "@" + stores.block());
   }
 
-  /** A name becomes a part of actor names and group IDs. */
+  /**
+   * Validates the name of a projection or an outbox, which is used in actor names and group IDs.
+   */
   public static String checkedName(String name) {
     if (!name.matches("[\\w.-]{1,100}")) {
       throw new IllegalArgumentException(

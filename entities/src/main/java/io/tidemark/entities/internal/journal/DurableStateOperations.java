@@ -41,7 +41,7 @@ public final class DurableStateOperations {
                         .thenComposeAsync(state -> read(id, state), stores.serializers())));
   }
 
-  /** Unlike {@link #get}, it does not wait for changes in flight. */
+  /** Reads the committed state. Unlike {@link #get}, this does not wait for writes in flight. */
   public CompletionStage<GetObjectResult<Object>> peek(String id) {
     return stores
         .call(started -> started.states().get(id))

@@ -218,7 +218,8 @@ public final class JournalPlugin extends AbstractActor {
       ReplayMessages request, RecoveryAttempt recovery, List<StoredEvent> events, long max) {
     CompletionStage<Void> sent = CompletableFuture.completedFuture(null);
     for (StoredEvent event : events.subList(0, (int) Math.min(max, events.size()))) {
-      // A failure must not overtake the earlier events.
+      // Capture a deserialization error in the stage instead of throwing it, so that the actor
+      // receives the earlier events before the failure.
       var read =
           CompletableFuture.completedFuture(event)
               .thenCompose(it -> converter.replayed(request.persistenceId(), it));

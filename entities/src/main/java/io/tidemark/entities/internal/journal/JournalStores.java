@@ -40,7 +40,10 @@ import java.util.function.Function;
  * {@code call} wait for it without blocking a thread.
  */
 public final class JournalStores {
-  /** Precedes a projection's name in the ID of its state, and its entity type in the tag. */
+  /**
+   * Marks the durable state that holds a projection's offset. The prefix is followed by the
+   * projection's name in the persistence ID, and by its entity type in the tag.
+   */
   public static final String PROJECTION_PREFIX = "tidemark-projection|";
 
   public static final String DEFAULT_BLOCK = "tidemark.entities";
@@ -121,8 +124,8 @@ public final class JournalStores {
   }
 
   /**
-   * @param path a block, or the ID of one of its plugins. A plugin with another name is a block by
-   *     itself
+   * @param path the journal's configuration block, or the ID of one of its plugins. A plugin ID
+   *     without one of the standard suffixes counts as a block of its own
    */
   public static JournalStores of(ActorSystem<?> system, String path) {
     String block =
@@ -146,7 +149,7 @@ public final class JournalStores {
     return journal;
   }
 
-  /** The plugin that has the event adapters. */
+  /** Returns the ID of the journal plugin, whose configuration defines the event adapters. */
   public String journalPluginId() {
     return block + ".journal";
   }
@@ -189,7 +192,10 @@ public final class JournalStores {
     return unwrapped(started.thenComposeAsync(call, serializers));
   }
 
-  /** Runs the call on {@link #serializers}, after the entity's earlier ones in this order. */
+  /**
+   * Runs an operation on {@link #serializers}, after the entity's earlier operations in the given
+   * sequencer.
+   */
   public <T> CompletionStage<T> call(
       PerEntitySequencer order, String persistenceId, Function<Started, CompletionStage<T>> call) {
     return unwrapped(order.run(persistenceId, () -> callAsync(call)));
@@ -204,7 +210,7 @@ public final class JournalStores {
     return unwrapped(order.run(persistenceId, () -> started.thenCompose(call)));
   }
 
-  /** Runs the call at once if the node has started. The stage fails with the call's own error. */
+  /** Runs an operation as soon as the node has started, and unwraps the cause of a failure. */
   public <T> CompletionStage<T> call(Function<Started, CompletionStage<T>> call) {
     return unwrapped(started.thenCompose(call));
   }

@@ -17,7 +17,9 @@ import java.util.concurrent.atomic.AtomicLongArray;
 final class LocalWriteTracker {
   private static final int COUNTERS = 4_096;
 
-  /** The moment before a read of one entity in one journal. */
+  /**
+   * The count of finished writes, taken just before a recovery reads an entity's sequence numbers.
+   */
   record Stamp(LocalWriteTracker tracker, String persistenceId, long finishedWrites) {}
 
   private final AtomicLongArray started = new AtomicLongArray(COUNTERS);

@@ -152,7 +152,10 @@ public final class PayloadSerialization {
     return OptionConverters.toScala(metadata.map(it -> read(persistenceId, it)));
   }
 
-  /** Akka's own journals reject an event with this type, and applications may test for it. */
+  /**
+   * Converts a serialization failure to the {@code NotSerializableException} with which Akka's own
+   * journals reject an event, because applications may check for that type.
+   */
   static Throwable asRejection(Throwable failure) {
     if (!(failure instanceof JournalException it) || it.error() != ErrorCode.SERIALIZATION_FAILED) {
       return failure;

@@ -39,7 +39,7 @@ record PersistentEventConverter(PayloadSerialization payloads, EventAdapters ada
                     repr.sequenceNr(), time, repr.writerUuid(), manifest, tags, payload, metadata));
   }
 
-  /** An adapter may make any number of events from one. */
+  /** Deserializes a stored event and applies its adapter, which may yield any number of events. */
   CompletionStage<List<PersistentRepr>> replayed(String id, StoredEvent stored) {
     var metadata = payloads.readMetadata(id, stored.metadata());
     return payloads

@@ -66,7 +66,10 @@ final class RecoveryAttempt {
     return granted.thenCompose(done -> lookup);
   }
 
-  /** A restarted actor keeps its ref, and would apply the rest of this replay to its new state. */
+  /**
+   * Sends a replay message unless this recovery has ended. A restarted actor keeps its reference,
+   * and would otherwise apply the rest of the old replay to its new state.
+   */
   synchronized void tell(Object message) {
     if (!hasEnded) {
       actor.tell(message, ActorRef.noSender());
@@ -82,13 +85,17 @@ final class RecoveryAttempt {
   }
 
   /**
-   * @param newest finds the number of the snapshot that the actor would get now; 0 for none
+   * @param newest looks up the sequence number of the snapshot that the actor would load now, or 0
+   *     if there is none
    */
   void loadsSnapshot(Supplier<CompletionStage<Long>> newest) {
     newestSnapshot = newest;
   }
 
-  /** Keeps the heads that the search for a snapshot has read after it took the stamp. */
+  /**
+   * Keeps the sequence numbers and offsets that the snapshot lookup has read, for the replay to
+   * reuse. The stamp must have been taken before that lookup.
+   */
   void rememberHeads(EntityHeads read, LocalWriteTracker.Stamp stamp) {
     heads = Optional.of(new StampedHeads(read, stamp));
   }
@@ -98,7 +105,10 @@ final class RecoveryAttempt {
     return heads.filter(it -> writes.validate(persistenceId, it.stamp())).map(StampedHeads::heads);
   }
 
-  /** Fails if a snapshot that the actor has missed replaces deleted events of its replay. */
+  /**
+   * Fails if events of this replay were deleted and the actor has missed a newer snapshot, because
+   * the actor would then recover a wrong state.
+   */
   CompletionStage<Void> requireNoGap(String id, long from, long deletedTo) {
     if (deletedTo < from || deletedTo == checkedTo) {
       return CompletableFuture.completedFuture(null);

@@ -35,7 +35,10 @@ final class RecoveryPermits<A> {
   private static final int MAX_EXTRA_PER_PERMIT = 9;
   private static final long RECENT_NANOS = 1_000_000_000L;
 
-  /** Below Akka's default {@code recovery-event-timeout} of 30 s. */
+  /**
+   * How long a recovery waits to get its permit back before it may exceed the limit. This is below
+   * Akka's default {@code recovery-event-timeout} of 30 s.
+   */
   private static final long MAX_RECLAIM_NANOS = 20_000_000_000L;
 
   private final int max;
@@ -73,7 +76,7 @@ final class RecoveryPermits<A> {
     return hadLent;
   }
 
-  /** The entity has recovered, failed or stopped. */
+  /** Frees the permit or queue position of an entity that has recovered, failed or stopped. */
   void release(A entity, long now) {
     waiting.remove(entity);
     lending.remove(entity);
@@ -95,7 +98,8 @@ final class RecoveryPermits<A> {
     }
     List<A> granted = new ArrayList<>();
     int exempt = isContended() ? stalled.getAsInt() : 0;
-    // Durable state recoveries, for example, keep their permits while they are stalled.
+    // Add a permit for each stalled recovery that has not lent its own, such as a durable state's,
+    // so that an unavailable partition cannot use up all permits.
     long permits = (long) max + Math.max(0, exempt - lending.size());
     while (!reclaimingSince.isEmpty()) {
       Map.Entry<A, Long> first = reclaimingSince.entrySet().iterator().next();

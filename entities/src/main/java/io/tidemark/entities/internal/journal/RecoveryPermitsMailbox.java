@@ -42,8 +42,8 @@ import scala.Option;
 public final class RecoveryPermitsMailbox
     implements MailboxType, ProducesMessageQueue<UnboundedMailbox.MessageQueue> {
   /**
-   * Limits the stalled recoveries that do not count, because they all resume when their partition
-   * returns.
+   * The maximum number of stalled recoveries that are exempt from the concurrency limit. It is
+   * bounded because they all resume at once when their partition becomes available.
    */
   private static final int MAX_EXEMPT = 5_000;
 
@@ -75,7 +75,8 @@ public final class RecoveryPermitsMailbox
   public RecoveryPermitsMailbox(ActorSystem.Settings settings, Config config) {}
 
   /**
-   * @param recoveries how many recoveries do not count at the moment
+   * @param recoveries returns how many recoveries are waiting for unavailable partitions, and
+   *     should therefore not count towards the limit
    */
   static void exempt(ClassicActorSystemProvider system, IntSupplier recoveries) {
     Id.INSTANCE.get(system).permits().tell(new Exempt(recoveries), ActorRef.noSender());
@@ -164,7 +165,8 @@ public final class RecoveryPermitsMailbox
     private void revoke(ActorRef actor) {
       Optional.ofNullable(granted.remove(actor)).ifPresent(RecoveryAttempt::end);
       permits.release(actor, System.nanoTime());
-      // The entity's next calls to the plugin are queued behind this one.
+      // Unblock an operation that is waiting to get its permit back, or the entity's later
+      // operations would stay queued behind it forever.
       Optional.ofNullable(reclaiming.remove(actor)).ifPresent(it -> it.complete(null));
     }
 

@@ -65,7 +65,10 @@ final class SingleNodeEntityShutdown {
         .thenApply(stopped -> Done.getInstance());
   }
 
-  /** Only a manager knows the stop message. The shard coordinators must continue. */
+  /**
+   * Stops the singletons below an actor through their managers, which know their stop messages.
+   * Shard coordinators are skipped, because they must keep running.
+   */
   private static Stream<CompletionStage<Done>> stopSingletons(ActorSystem<?> system, ActorRef top) {
     if (!(top instanceof ActorRefWithCell parent) || is(parent, ClusterShardingGuardian.class)) {
       return Stream.empty();
@@ -77,7 +80,7 @@ final class SingleNodeEntityShutdown {
     parent.tell(
         akka.cluster.singleton.ClusterSingletonManager$Internal$HandOverToMe$.MODULE$,
         ActorRef.noSender());
-    // The manager's other child has no name.
+    // Wait only for the singleton, and not for the manager's anonymous helper actor.
     return children
         .filter(it -> !it.path().name().startsWith("$"))
         .map(

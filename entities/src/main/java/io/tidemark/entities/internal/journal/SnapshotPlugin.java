@@ -156,7 +156,7 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
                 new Snapshot(descriptor.sequenceNr(), descriptor.timestamp(), bytes, metadata));
   }
 
-  /** The timestamp 0 means any. */
+  /** Deletes a snapshot. If the timestamp is 0, only the sequence number has to match. */
   @Override
   public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
     long number = metadata.sequenceNr();

@@ -31,7 +31,7 @@ final class WriteBatch {
   private final WriteMessages request;
   private final List<AtomicWrite> writes;
 
-  /** By the first sequence number of each rejected write. */
+  /** The reason for each rejected write, by the write's first sequence number. */
   private final Map<Long, Throwable> rejections = new ConcurrentHashMap<>();
 
   WriteBatch(WriteMessages request) {

@@ -44,7 +44,8 @@ final class DowningRuleSelector {
       return;
     }
     Set<Long> missing = cluster.uids(it -> !it.reachable());
-    // The provider finishes what it has begun, including the margin after a removal.
+    // Leave the provider in charge until it has dealt with all unreachable members and the removal
+    // margin has passed.
     if (!cluster.plain().isEmpty() || !missing.isEmpty()) {
       unsettledAt = now;
     }
@@ -54,7 +55,8 @@ final class DowningRuleSelector {
       rule = now - unsettledAt <= stableAfterNanos ? DowningRule.TRANSITION : DowningRule.QUORUM;
     }
     unreachable.holdsFor(rule == DowningRule.TRANSITION ? missing : Set.of(), now);
-    // A node that was downed itself sees all members disappear.
+    // A node that was downed sees all members disappear, and must not count them as removed and
+    // revoke their leases.
     if (cluster.up()) {
       removedByProvider.addAll(lastUnreachable);
       removedByProvider.removeAll(cluster.uids(it -> true));

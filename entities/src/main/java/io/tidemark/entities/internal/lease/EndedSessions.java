@@ -46,8 +46,8 @@ public class EndedSessions {
   }
 
   /**
-   * Applies committed metadata. Older metadata is ignored; a node that reads its log again receives
-   * it.
+   * Applies committed metadata. Older versions, which a node sees when it rereads its log, are
+   * ignored.
    *
    * @param offset the offset of this metadata
    * @param now monotonic time in nanoseconds
@@ -70,8 +70,8 @@ public class EndedSessions {
   }
 
   /**
-   * A process that was only reported dead or unreachable may still be alive, and its lease can last
-   * for a whole session.
+   * Returns how long to wait after the revocation for a node that was only reported dead or
+   * unreachable. It may still be alive, with a lease that lasts up to a session timeout.
    */
   protected long reportedLeaseNanos(long session) {
     return session;
@@ -81,7 +81,7 @@ public class EndedSessions {
     overAt.merge(incarnation, at, Math::min);
   }
 
-  /** This node has seen the end of that incarnation's process. */
+  /** Records that a broker's process has exited, so that its lease need not be waited out. */
   public void processEnded(UUID incarnation) {
     dead.put(incarnation, true);
   }

@@ -71,14 +71,14 @@ public class FailoverCore {
   private final MemberConditionTimer unreachable = new MemberConditionTimer();
   private final MemberConditionTimer unreachableFromHere = new MemberConditionTimer();
 
-  /** By the uid of the actor system. */
+  /** The registered brokers, by the UID of their actor system. */
   private Map<Long, RegisteredBroker> brokers = Map.of();
 
   private long seenAt;
   private long seenOffset;
   private long revokedAt = -1;
 
-  /** Null before the quorum has accepted this node. */
+  /** This node's incarnation ID, or null until the quorum has accepted its registration. */
   private UUID registered;
 
   /**
@@ -127,13 +127,13 @@ public class FailoverCore {
         : List.of();
   }
 
-  /** This node has seen that the process of that incarnation has ended. */
+  /** Records that this node has seen the broker process with this incarnation ID exit. */
   public void processEnded(UUID incarnation) {
     sessions.processEnded(incarnation);
     fallback.processEnded(uidOf(incarnation));
   }
 
-  /** The answer to a {@link Confirm}. */
+  /** Handles the controller's response to a lease renewal ({@link Confirm}). */
   public void confirmed(long requestId, ControllerResponse response, long now) {
     lease.answered(requestId, response, now);
   }
@@ -164,7 +164,8 @@ public class FailoverCore {
     Set<String> ready = new HashSet<>();
     for (OtherMember member : cluster.others()) {
       PlainStatus plain = cluster.plain().get(member.uid());
-      // Members that have not seen a plain member join would take over without waiting for it.
+      // A joining member without fast failover gets no shards. Members that do not know it yet
+      // would take its entities over without the removal margin.
       if (plain != null
           ? plain != PlainStatus.JOINING
           : rule() == DowningRule.PROVIDER || is(member, RegisteredBroker::mayHoldLease)) {
@@ -174,7 +175,10 @@ public class FailoverCore {
     return ready;
   }
 
-  /** When this node's entities have to stop, unless that changes; see {@link SessionLease}. */
+  /**
+   * Returns the time at which this node's entities must pause unless it is extended, or a negative
+   * value if they may not run. See {@link SessionLease}.
+   */
   public long leaseEndsAt() {
     if (lease.isOver()) {
       return -1;
@@ -236,7 +240,10 @@ public class FailoverCore {
     }
   }
 
-  /** Shuts down this side of a network partition, whose plain members cannot know that it lost. */
+  /**
+   * Shuts down this node, which has lost its lease in a network partition. It also downs the
+   * reachable members without fast failover, which cannot tell that they are on the losing side.
+   */
   protected List<FailoverEffect> concede(ClusterMembershipView cluster) {
     List<FailoverEffect> effects = new ArrayList<>();
     cluster.others().stream()
@@ -249,8 +256,8 @@ public class FailoverCore {
   }
 
   /**
-   * A member that the downing provider has removed may still follow the quorum's rule. It would
-   * renew its lease when the network partition heals, and run entities that have moved.
+   * Revokes the leases of the members that the downing provider has removed. Such a member could
+   * otherwise renew its lease when the network partition heals, and run entities that have moved.
    */
   protected void revokeRemoved(boolean leased, long now, List<FailoverEffect> effects) {
     for (long uid : selector.removedByProvider(this::canRenewLease)) {
@@ -297,7 +304,10 @@ public class FailoverCore {
     return incarnation != null && sessions.isOver(incarnation, now);
   }
 
-  /** A fence can be lifted, so it counts only while the lease shows that the metadata is recent. */
+  /**
+   * Returns whether the quorum considers a member dead. A fenced broker can return, so fencing
+   * counts only while this node's own lease shows that its metadata is recent.
+   */
   private boolean isLost(OtherMember member, boolean leased, long now) {
     return isOver(member, now) || leased && is(member, this::hasFailed);
   }
@@ -325,8 +335,9 @@ public class FailoverCore {
     RegisteredBroker broker = brokers.get(member.uid());
     RegisteredBroker self = brokers.get(node.uid());
     if (broker.fenced()) {
-      // A broker that was reported dead by mistake is back within a session. A new one is fenced
-      // until it has read the metadata, however long that takes.
+      // Being fenced does not justify a revocation by itself. A broker that was wrongly reported
+      // dead returns within a session timeout, and a new broker stays fenced until it has read the
+      // metadata, however long that takes.
       if (hasFailed(broker)
           || broker.interrupted() && fenced.hasLasted(member, node.sessionNanos())
           || unreachable.hasLasted(member, unreachableTimeoutNanos)) {

@@ -41,13 +41,19 @@ public final class FailoverDurationTracker {
   private final long sessionNanos;
   private final Map<Integer, RegisteredBroker> brokers = new HashMap<>();
 
-  /** By the uid of the actor system, the oldest first. */
+  /** The failures that have not been reported yet, by actor system UID, oldest first. */
   private final Map<Long, Failure> open = new LinkedHashMap<>();
 
   private int controllerId = -1;
   private long confirmedAt;
 
-  /** The last election: whom it replaced, that controller's last answer, and the next answer. */
+  /**
+   * The last change of the active controller, as this node saw it.
+   *
+   * @param replaced the broker ID of the previous controller
+   * @param from when the previous controller last renewed this node's lease
+   * @param to when the new controller first renewed it
+   */
   private record Election(int replaced, long from, long to) {}
 
   private Election election = new Election(-1, 0, 0);
@@ -56,7 +62,7 @@ public final class FailoverDurationTracker {
     this.sessionNanos = sessionNanos;
   }
 
-  /** That controller has confirmed this node's session. */
+  /** Records that the controller with this broker ID has renewed this node's lease. */
   public void confirmed(int controller, long now) {
     if (controller != controllerId) {
       election = new Election(controllerId, confirmedAt, now);
@@ -84,7 +90,11 @@ public final class FailoverDurationTracker {
     }
   }
 
-  /** A new controller gives its predecessor a full session, after the time of the election. */
+  /**
+   * Estimates when a broker stopped responding, which is normally one session timeout ago. If the
+   * broker was the controller, its timeout began only after the election, so the time of its last
+   * response is used instead.
+   */
   private long silentSince(RegisteredBroker broker, long now) {
     boolean wasReplaced =
         election.replaced() == broker.id() && now - election.to() < sessionNanos * 3 / 2;
@@ -108,7 +118,7 @@ public final class FailoverDurationTracker {
     failureOf(uid).removedAt = now;
   }
 
-  /** Returns each failover once. */
+  /** Removes and returns the failovers whose measurement is complete. */
   public List<Measured> takeComplete() {
     List<Measured> complete = new ArrayList<>();
     for (var all = open.values().iterator(); all.hasNext(); ) {

@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  * Times are monotonic nanoseconds.
  */
 public class KeepMajorityFallback {
-  /** After a longer pause of this process, what it knows about the others is too old. */
+  /** The longest process pause after which this node still trusts its view of the other members. */
   private static final long PAUSE_NANOS = 2_000_000_000L;
 
   /** Nodes that one network partition isolates are fenced within this time of each other. */
@@ -49,7 +49,10 @@ public class KeepMajorityFallback {
   private long leasedAt = -1;
   private long firstLeasedAt = Long.MAX_VALUE;
 
-  /** Until then, a silent member may still run without a lease, or be on its way back. */
+  /**
+   * Until this time, this node does not take over from an unresponsive member, which may still be
+   * running without a lease or be reconnecting.
+   */
   private long cautiousUntil;
 
   /** The other members when this node was overruled; empty while it is not. */
@@ -58,10 +61,13 @@ public class KeepMajorityFallback {
   private Outlook outlook = Outlook.CUT_OFF;
   private long outlookSince;
 
-  /** What an overruled node sees. */
+  /** What an overruled node can tell about whether the other side has removed it. */
   private enum Outlook {
     CUT_OFF,
-    /** Most former members answer. A member that had removed this node would quarantine it. */
+    /**
+     * Most former members are reachable, so they have not removed this node: a removal would have
+     * quarantined it.
+     */
     KEPT,
     /**
      * The network has healed, but too few former members remain to tell whether they removed this
@@ -72,7 +78,8 @@ public class KeepMajorityFallback {
 
   /**
    * @param voters returns the voters' addresses
-   * @param stableNanos longer than Akka's failure detector takes
+   * @param stableNanos the stable period, which must exceed the time that Akka's failure detector
+   *     needs
    */
   public KeepMajorityFallback(
       long uid, String address, Supplier<List<String>> voters, long stableNanos) {
@@ -96,18 +103,19 @@ public class KeepMajorityFallback {
     }
   }
 
-  /** Another process has registered with that member's address. */
+  /** Records that a member has exited, because a new process has registered with its address. */
   protected void replaced(long member) {
     dead.add(member);
   }
 
   /**
-   * @param lost the members that the quorum takes for dead
+   * @param lost selects the members that the controller quorum considers dead
    */
   void timePassed(
       ClusterMembershipView cluster, Predicate<OtherMember> lost, boolean leased, long now) {
     Set<Long> before = missing;
-    // One node with broken links can mark many as unreachable. A quorum knows better.
+    // With a lease, rely only on the quorum, because a single node with broken links can mark many
+    // healthy members as unreachable.
     missing = cluster.uids(lost.or(it -> !leased && !it.reachable()));
     missingSince = before.containsAll(missing) ? missingSince : now;
     dead.retainAll(cluster.uids(it -> true));
@@ -115,7 +123,8 @@ public class KeepMajorityFallback {
     enabled =
         !voting.contains(address) || !cluster.uids(it -> !voting.contains(it.address())).isEmpty();
     hasOlder = !cluster.uids(it -> it.older() && !missing.contains(it.uid())).isEmpty();
-    // The other side may not know the members that are still joining.
+    // Do not count joining members. The other side may not know them, so both sides could claim the
+    // majority.
     int ownSideSize = 1 + cluster.uids(it -> it.up() && !missing.contains(it.uid())).size();
     long silent = missing.stream().filter(it -> !dead.contains(it)).count();
 
@@ -150,8 +159,8 @@ public class KeepMajorityFallback {
   }
 
   /**
-   * How long to wait for silent members after this time without a lease. After a longer outage,
-   * connections take longer to return.
+   * Returns how long to delay takeovers after this node was without a lease for the given time.
+   * After a longer outage, the other members need longer to reconnect.
    */
   protected long caution(long unleasedNanos) {
     return Math.min(stableNanos, 2 * unleasedNanos);
@@ -167,14 +176,16 @@ public class KeepMajorityFallback {
     }
     outlookSince = seen == outlook && now - seenAt <= PAUSE_NANOS ? outlookSince : now;
     outlook = seen;
-    // The news of a removal needs time, and a member can look reachable before it has sent any.
+    // Wait a stable period before resuming, because a member can appear reachable before the news
+    // arrives that it has removed this node.
     if (outlook == Outlook.KEPT && now - outlookSince >= stableNanos) {
       overruledBy = Set.of();
     }
   }
 
   /**
-   * The smaller side must be overruled before the larger side can remove it, after three periods.
+   * Returns whether this node has been outnumbered for two stable periods. That leaves one period
+   * before the larger side may remove it.
    */
   protected boolean isOverruledAfter(long outnumberedNanos) {
     return outnumberedNanos >= 2 * stableNanos;

@@ -10,7 +10,7 @@ import java.util.List;
  * changes are reported, and pauses of less than a second (ten seconds at startup) are ignored.
  */
 final class LeaseStatusReporter {
-  /** Shorter waits are not logged: for a quorum at the start, and later for a lease. */
+  /** Shorter waits for the first lease are not logged. */
   private static final long START_NANOS = 10_000_000_000L;
 
   private static final long PAUSE_NANOS = 1_000_000_000;

@@ -12,7 +12,7 @@ final class MemberConditionTimer {
   private final Map<Long, Long> since = new HashMap<>();
   private long now;
 
-  /** The condition holds for these uids now, and for no others. */
+  /** Records the UIDs of the members for which the condition holds now, and resets all others. */
   void holdsFor(Set<Long> members, long nowNanos) {
     now = nowNanos;
     since.keySet().retainAll(members);

@@ -34,7 +34,10 @@ final class PartialPartitionResolver {
     return (order != 0 ? order : one.address().compareTo(other.address())) > 0 ? one : other;
   }
 
-  /** Links to nodes that are out of service say nothing about this one. */
+  /**
+   * Counts the peers that a broker cannot reach or that cannot reach it. Peers that are out of
+   * service are ignored, because their failure is not this broker's fault.
+   */
   private static int brokenLinks(
       RegisteredBroker broker, ClusterMembershipView cluster, Map<Long, RegisteredBroker> brokers) {
     long uid = broker.incarnation().getLeastSignificantBits();

@@ -21,15 +21,18 @@ import java.util.OptionalLong;
  * clock speeds of any two nodes differ by less than 5%.
  */
 public class SessionLease {
-  /** Interval for renewals, short enough for a second attempt. */
+  /** The renewal interval, short enough to allow a second attempt before the lease expires. */
   private static final long RENEW_NANOS = 400_000_000;
 
   private static final long RETRY_NANOS = 100_000_000;
 
-  /** The lease ends earlier than the session, by this fraction of it. */
+  /** The safety margin as a divisor: the lease is a tenth shorter than the session timeout. */
   private static final int MARGIN = 10;
 
-  /** The requests of the longest session, 5 minutes. Answers to older ones would be useless. */
+  /**
+   * The number of renewals sent during the longest allowed session timeout of 5 minutes. A response
+   * to an older request could only grant a lease that has already expired.
+   */
   private static final int MAX_PENDING_RENEWALS = 750;
 
   private record RenewalRequest(long id, long at) {}
@@ -41,7 +44,7 @@ public class SessionLease {
   private boolean over;
 
   /**
-   * Returns the ID of the request that is due now, if any: send a {@code ConfirmSession}.
+   * Returns a request ID if a renewal is due. The caller must then send a {@code ConfirmSession}.
    *
    * @param now monotonic time in nanoseconds, not negative
    */
@@ -57,7 +60,7 @@ public class SessionLease {
     return OptionalLong.of(lastId);
   }
 
-  /** Handles the controller's answer to that request. */
+  /** Extends the lease if the controller has confirmed the renewal, and otherwise retries soon. */
   public void answered(long id, ControllerResponse response, long now) {
     for (RenewalRequest renewal : pendingRenewals) {
       if (renewal.id() == id) {

@@ -44,7 +44,10 @@ import java.util.function.Supplier;
  * partition waits, until a retry succeeds or an operator skips the event.
  */
 public final class MachineOutboxLog implements OutboxLog {
-  /** The name becomes a part of transactional IDs, which have at most 249 characters. */
+  /**
+   * Longer topic names are hashed, because they become part of transactional IDs, which are limited
+   * to 249 characters.
+   */
   private static final int MAX_TOPIC_CHARS = 110;
 
   private final StartedMachineType type;

@@ -15,7 +15,10 @@ import java.util.concurrent.CompletionStage;
  * from compaction.
  */
 public interface OutboxLog {
-  /** The messages of the records below an offset, and the leader epoch of the last record. */
+  /**
+   * The messages to publish for the records just read, with the offset at which to resume and the
+   * leader epoch of the last record.
+   */
   record Read(long offset, int epoch, List<ProducerRecord<ByteBuffer, ByteBuffer>> messages) {}
 
   ActorSystem<?> system();
@@ -40,6 +43,9 @@ public interface OutboxLog {
    */
   CompletionStage<Long> setCompactionLimit(int partition, long offset);
 
-  /** The offset of the last record that the application has caused. */
+  /**
+   * Returns the offset of the last record of an entity or state machine, ignoring internal records
+   * such as compaction limits.
+   */
   CompletionStage<Long> lastEntry(int partition);
 }

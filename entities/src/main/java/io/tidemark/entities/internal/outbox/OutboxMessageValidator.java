@@ -19,7 +19,7 @@ public final class OutboxMessageValidator {
   private OutboxMessageValidator() {}
 
   /**
-   * @throws IllegalArgumentException with the reason
+   * @throws IllegalArgumentException if the topic would reject the message
    */
   public static void require(
       ProducerRecord<ByteBuffer, ByteBuffer> message, MetadataImage image, long nowMs) {

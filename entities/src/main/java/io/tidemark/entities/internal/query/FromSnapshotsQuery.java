@@ -118,7 +118,10 @@ public final class FromSnapshotsQuery<S, E> {
             });
   }
 
-  /** Returns whether the scan may meet no record that reaches the snapshot's number. */
+  /**
+   * Returns whether the snapshot must be emitted now, because the scan may never meet an event that
+   * reaches its sequence number. Otherwise, defers the snapshot to a later record.
+   */
   private boolean cannotWait(ScanResult found, ByteBuffer key, long number, StreamHead events) {
     boolean isEvent = found.entry().id().kind() == StreamId.Kind.EVENTS;
     if (events.number() < number || (isEvent && events.offset() >= found.end())) {

@@ -51,7 +51,7 @@ public final class JournalSources {
     this.stores = stores;
   }
 
-  /** A source that is built again for each run, when the node has started. */
+  /** Builds the source anew for each materialization, once the node has started. */
   public <T> Source<T, NotUsed> later(
       Function<JournalStores.Started, CompletionStage<Source<T, NotUsed>>> source) {
     return Source.lazyCompletionStageSource(() -> stores.call(source))
@@ -59,9 +59,9 @@ public final class JournalSources {
   }
 
   /**
-   * A query of one entity, which fails instead of emitting an element after a purge.
+   * Wraps a query of one entity, so that it fails instead of emitting data after a purge.
    *
-   * @param query gets the log's end at the start of each run
+   * @param query builds the query from the log's end position, once for each materialization
    */
   public <T> Source<T, NotUsed> untilPurge(
       StreamId id, Function<LogPosition, Source<T, NotUsed>> query) {
@@ -158,7 +158,8 @@ public final class JournalSources {
                 .thenApply(
                     head -> {
                       Source<ScannedRecord, NotUsed> newer = after(end, id, head);
-                      // This input has no elements, but its failure reaches a slow reader at once.
+                      // This source emits nothing. It only fails the query on a purge, even while
+                      // the consumer signals no demand.
                       Source<StoredEvent, NotUsed> purge =
                           Source.single(newer)
                               .initialDelay(WATCH_AFTER)
@@ -224,7 +225,8 @@ public final class JournalSources {
   }
 
   /**
-   * @param onDeleted precedes each page if the replay lacks its first events
+   * @param onDeleted if the first requested events were deleted, this is called with the highest
+   *     deleted sequence number before each page is emitted, and can fail the source
    */
   private static Source<StoredEvent, NotUsed> of(
       EventReplay replay, long from, LongFunction<CompletionStage<Void>> onDeleted) {

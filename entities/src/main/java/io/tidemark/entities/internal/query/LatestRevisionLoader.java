@@ -21,7 +21,7 @@ import java.util.concurrent.CompletionStage;
  * newer one.
  */
 public final class LatestRevisionLoader {
-  /** The revision is at this offset or below. */
+  /** A revision that was loaded ahead of the scan, and an upper bound for its log offset. */
   private record Loaded(long revision, long offset) {}
 
   private final JournalStores stores;

@@ -21,7 +21,10 @@ import java.util.TreeMap;
  * the format part of the API.
  */
 public final class QueryPosition {
-  /** Inclusive. The query has passed the other slices of its partitions without emitting them. */
+  /**
+   * The inclusive range of slices for which the position is valid. The query has skipped the events
+   * of other slices in the same partitions.
+   */
   private record Slices(int min, int max) {}
 
   private final Slices slices;

@@ -22,7 +22,10 @@ import java.util.Set;
  * PartitionTailReader}, which reads each new record once for all such queries.
  */
 final class PartitionCursors {
-  /** The limit applies to each partition, so that a partition without a leader delays no other. */
+  /**
+   * The maximum number of concurrent catch-up reads. Each partition has its own limit, so that a
+   * partition without a leader does not delay the others.
+   */
   private static final int MAX_SCANS = 2;
 
   /**
@@ -48,7 +51,7 @@ final class PartitionCursors {
     this.tail = new PartitionTailReader(partition, port, buffers);
   }
 
-  /** Returns null if the cursor has nothing now. */
+  /** Returns the cursor's next record or progress report, or null if none is available yet. */
   ScanResult take(QueryCursor cursor) {
     if (cursor.buffer.isEmpty()) {
       boolean hasProgress =

@@ -103,7 +103,7 @@ final class PartitionTailReader {
 
   private void answered(ScanPage page, Throwable failure) {
     if (failure != null || page.diverges()) {
-      // Each cursor finds out by itself whether it can continue.
+      // Detach all cursors, so that each verifies its own position and then resumes or fails.
       for (QueryCursor cursor : List.copyOf(attached)) {
         detach(cursor);
         cursor.isVerified = false;

@@ -15,7 +15,7 @@ import java.time.Duration;
  * run queries.
  */
 final class PurgeLease {
-  /** From a purge's commit to its completion. Longer than the lease, for clocks that drift. */
+  /** How long a purge waits after its commit. This exceeds the lease, to allow for clock drift. */
   static final Duration PURGE_WAIT = Duration.ofSeconds(1);
 
   private static final long LEASE_NANOS = 900_000_000;
@@ -35,7 +35,8 @@ final class PurgeLease {
   }
 
   /**
-   * Measures from the last response, so that slow responses cannot keep queries renewing forever.
+   * Returns whether half of the lease period has passed. It measures from the last response rather
+   * than the request, so that slow responses cannot keep queries renewing forever.
    */
   boolean needsRenewal(long now) {
     return now - answeredAt > LEASE_NANOS / 2;

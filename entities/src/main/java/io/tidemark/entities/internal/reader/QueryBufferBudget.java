@@ -32,7 +32,7 @@ final class QueryBufferBudget {
     this.beforeDrop = beforeDrop;
   }
 
-  /** The other half is for recoveries and loads. */
+  /** Queries may use half of the memory for reads. The rest is for recoveries and large values. */
   private long limit() {
     return memory.limit() / 2;
   }
@@ -47,7 +47,7 @@ final class QueryBufferBudget {
     return memory.bytes() > limit() / 2;
   }
 
-  /** Adds a cursor's records of a page, and moves it to the page's end. Call {@link #trim} next. */
+  /** Buffers a page's matching records, and advances the cursor. Call {@link #trim} afterwards. */
   void add(QueryCursor cursor, List<ScannedRecord> entries, ScanPage page, long now) {
     if (cursor.buffer.isEmpty()) {
       cursor.taken = cursor.read;

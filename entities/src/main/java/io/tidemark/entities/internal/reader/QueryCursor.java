@@ -19,7 +19,7 @@ final class QueryCursor {
   final ScanFilter filter;
   final QueryMode mode;
 
-  /** Makes the query poll again, later. */
+  /** Signals the query to poll again asynchronously. */
   final Runnable wake;
 
   final Deque<ScannedRecord> buffer = new ArrayDeque<>();
@@ -44,12 +44,12 @@ final class QueryCursor {
 
   long checkedTo;
 
-  /** Whether it waits for a request of its own. */
+  /** Whether a request or retry is pending for this cursor, so that no second one may start. */
   boolean isBusy;
 
   boolean isClosed;
 
-  /** Null unless it has failed for good. */
+  /** The error that has ended this cursor permanently, or null. */
   Throwable failure;
 
   QueryCursor(

@@ -28,7 +28,7 @@ final class QueryFeedCore {
   private final QueryBufferBudget buffers;
 
   /**
-   * @param memory for the records that wait for all queries together
+   * @param memory the account for the buffered records of all queries
    */
   QueryFeedCore(int partitionCount, MemoryAccount memory, ScanPort port) {
     this.port = port;
@@ -40,8 +40,8 @@ final class QueryFeedCore {
   }
 
   /**
-   * @param wake runs once after a poll without a result, when another poll is due. It must not call
-   *     the core
+   * @param wake called once after an empty poll, when the query should poll again. It must not call
+   *     back into this class
    */
   Feed open(
       ScanFilter filter, Map<Integer, QueryStartPosition> from, QueryMode mode, Runnable wake) {
@@ -78,7 +78,8 @@ final class QueryFeedCore {
     }
 
     /**
-     * Returns null if there is nothing now. Then look at {@link #failure} and {@link #hasEnded}.
+     * Returns the next result, or null if none is available. After null, check {@link #failure} and
+     * {@link #hasEnded}.
      */
     ScanResult poll() {
       boolean mayEmit = failure() == null && (hasBegun || begin());
@@ -113,7 +114,7 @@ final class QueryFeedCore {
       return hasBegun;
     }
 
-    /** Null unless it has failed. */
+    /** Returns the error of a partition whose cursor has failed, or null if none has. */
     Throwable failure() {
       for (QueryCursor cursor : cursors) {
         if (cursor.failure != null) {

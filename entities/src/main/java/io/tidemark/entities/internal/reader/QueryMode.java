@@ -5,7 +5,7 @@ package io.tidemark.entities.internal.reader;
  * {@code currentEventsByTag}, or keeps waiting for new records, like {@code eventsByTag}.
  */
 public enum QueryMode {
-  /** Up to the records that were committed at its start. */
+  /** Completes after the records that were committed when the query started. */
   CURRENT,
   LIVE,
 

@@ -74,9 +74,10 @@ public final class SharedJournalReader {
   }
 
   /**
-   * Reads each partition in its order, and all in parallel.
+   * Reads the partitions in parallel, each in log order.
    *
-   * @param converters gives one for each run. The next record waits for its stage
+   * @param converters creates a converter for each materialization. The next record is taken only
+   *     when the previous conversion has completed
    */
   public <T> Source<T, NotUsed> read(
       ScanFilter filter,
@@ -131,7 +132,10 @@ public final class SharedJournalReader {
                     }));
   }
 
-  /** Loads a large value. The result is null without a value, or if compaction has removed it. */
+  /**
+   * Decodes a record's content, loading its parts if it is a large value. The result is null if the
+   * record has no value or compaction has removed the parts.
+   */
   public CompletionStage<JournalRecord> contentOf(ScannedRecord entry) {
     JournalRecord content = entry.content();
     return content instanceof JournalRecord.LargeValueCommit large
@@ -154,7 +158,7 @@ public final class SharedJournalReader {
 
   /** Completes when no node emits data that was purged before this call. */
   public CompletionStage<Done> outwaitLeases() {
-    // Akka's scheduler would run it early when the system stops.
+    // Akka's scheduler runs pending tasks early at shutdown, which would cut this wait short.
     return new CompletableFuture<Done>()
         .completeOnTimeout(
             Done.getInstance(), PurgeLease.PURGE_WAIT.toMillis(), TimeUnit.MILLISECONDS);
@@ -164,7 +168,10 @@ public final class SharedJournalReader {
     return new PurgeCheck(id, from);
   }
 
-  /** Looks for a stream's purge at or above an offset. Under the lease, it needs no request. */
+  /**
+   * Checks whether an entity was purged at or above an offset. It asks the partition only if the
+   * node's cached offset of the latest purge cannot rule that out.
+   */
   public final class PurgeCheck {
     private final StreamId id;
     private volatile long from;

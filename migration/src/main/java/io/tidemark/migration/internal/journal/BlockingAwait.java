@@ -22,7 +22,7 @@ final class BlockingAwait {
       try {
         return stage.toCompletableFuture().get(1, TimeUnit.SECONDS);
       } catch (TimeoutException ignored) {
-        // The call has a time limit of its own while the system runs.
+        // Keep waiting. While the actor system runs, the operation's own timeout applies.
       } catch (ExecutionException e) {
         throw new CompletionException(e.getCause());
       } catch (InterruptedException e) {

@@ -22,13 +22,16 @@ public record EntityFingerprint(long highest, long events, long hash, long snaps
   public static final long UNKNOWN = -1;
   public static final EntityFingerprint NONE = new EntityFingerprint(0, 0, 0, 0);
 
-  /** Adds a snapshot or a state. */
+  /**
+   * Returns a copy that includes a snapshot's sequence number or a state's revision, and its
+   * timestamp.
+   */
   public EntityFingerprint with(long number, long timestamp) {
     return new EntityFingerprint(
         highest, events, hash, snapshotAndStateHash + mix(mix(number) + timestamp));
   }
 
-  /** Adds a hash of the versions of rows. */
+  /** Returns a copy that includes a hash of the database's row versions. */
   public EntityFingerprint stamped(long stamp) {
     return new EntityFingerprint(highest, events, mix(hash) + stamp, snapshotAndStateHash);
   }

@@ -106,7 +106,10 @@ public final class GenericPluginJournal implements StoredJournal {
     return plugins.highest(id);
   }
 
-  /** Pages are ranges of numbers, because plugins disagree on what a replay's limit counts. */
+  /**
+   * Replays events in ranges of sequence numbers. Paging by a replay's maximum count would be
+   * unreliable, because plugins disagree on what it counts.
+   */
   @Override
   public ResultCursor<EntityEvent> events(String id, long from, long to) {
     long[] next = {from};

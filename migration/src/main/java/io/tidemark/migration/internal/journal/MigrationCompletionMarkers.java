@@ -54,7 +54,10 @@ record MigrationCompletionMarkers(
     return partitions().allMatch(it -> markerIn(it).offset() < 0);
   }
 
-  /** Returns whether all entities have moved, or one of these was purged after some had. */
+  /**
+   * Returns whether copying could undo the application's work, because a migration of all entities
+   * has finished, or one of these entities was purged after a partial migration.
+   */
   boolean forbidCopyOf(List<String> ids) {
     return partitions().anyMatch(it -> forbidCopyOf(ids, it));
   }

@@ -21,7 +21,7 @@ public final class MigrationErrors {
         ErrorCode.MIGRATION_MISMATCH, "Entity %s: %s".formatted(id, difference));
   }
 
-  /** Returns whether a change of the entity, while it was read, can be the cause. */
+  /** Returns whether the failure could result from an entity changing while it was being read. */
   public static boolean mayBeRace(Throwable failure) {
     return FailureCauses.cause(failure) instanceof JournalException it
         && (it.error() == ErrorCode.MIGRATION_MISMATCH

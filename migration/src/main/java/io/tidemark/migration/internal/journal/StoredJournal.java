@@ -20,11 +20,14 @@ public interface StoredJournal {
    * A property in which journals differ, and which copying and verification must take into account.
    */
   enum Characteristic {
-    /** Its queries order events across entities. */
+    /** The journal's queries order events across entities. */
     ORDERED,
-    /** It stores the timestamps that it is given. */
+    /** The journal keeps the timestamps of copied data instead of assigning its own. */
     TIMESTAMPS,
-    /** It raises a timestamp that is not above that of the entity's previous event. */
+    /**
+     * The journal raises an event's timestamp if necessary to exceed that of the entity's previous
+     * event.
+     */
     RISING_TIMESTAMPS,
     /** A deleted durable state keeps its revision. */
     DELETED_STATES
@@ -48,7 +51,10 @@ public interface StoredJournal {
     return false;
   }
 
-  /** A hash that changes when somebody edits an event up to this number. */
+  /**
+   * Returns a hash that changes when an event up to this sequence number is edited in place, or a
+   * constant if the journal has no such hash.
+   */
   default long stamp(String id, long to) {
     return 0;
   }
@@ -74,7 +80,7 @@ public interface StoredJournal {
   /** Records that the migration has finished, if this journal supports such a marker. */
   default void noteFinish(boolean hasAllEntities) {}
 
-  /** Returns whether it remembers a {@link #noteFinish}. */
+  /** Returns whether the journal contains a marker written by {@link #noteFinish}. */
   default boolean hasFinished() {
     return false;
   }
@@ -84,10 +90,10 @@ public interface StoredJournal {
 
   long highest(String id);
 
-  /** The undeleted events between two inclusive numbers. */
+  /** Returns an entity's undeleted events between two inclusive sequence numbers. */
   ResultCursor<EntityEvent> events(String id, long from, long to);
 
-  /** The number before the first undeleted event, and at most the given one. */
+  /** Returns the sequence number up to which events are deleted, capped at {@code highest}. */
   default long deletedTo(String id, long highest) {
     return events(id, 1, highest).first().map(it -> it.number() - 1).orElse(highest);
   }
@@ -110,18 +116,21 @@ public interface StoredJournal {
   /**
    * Stores events in the given order. A failure leaves each entity with a prefix of its events.
    *
-   * @param highest the entities' highest numbers before the call
+   * @param highest each entity's highest sequence number before this call
    */
   void append(List<EntityEvent> events, Map<String, Long> highest);
 
-  /** Deletes the events up to a number, and raises the highest number to it. */
+  /**
+   * Deletes the events up to a sequence number, and raises the entity's highest sequence number to
+   * that value if it is lower.
+   */
   void deleteTo(String id, long number);
 
   void save(String id, Snapshot snapshot);
 
   void put(String id, State state);
 
-  /** Only for a journal that {@link #hasOnlyCopies}. */
+  /** Removes all snapshots of an entity. Allowed only if {@link #hasOnlyCopies}. */
   void removeSnapshots(String id);
 
   /**

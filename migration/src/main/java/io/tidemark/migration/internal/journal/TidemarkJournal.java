@@ -50,7 +50,10 @@ import java.util.stream.IntStream;
  * #inOrder}.
  */
 public final class TidemarkJournal implements StoredJournal {
-  /** The offsets of projections are durable states, and mean nothing in another journal. */
+  /**
+   * Marks the durable states that hold projections' offsets. They are not migrated, because the
+   * offsets mean nothing in another journal.
+   */
   private static final String PROJECTION_OFFSET_PREFIX = JournalStores.PROJECTION_PREFIX;
 
   private static final ByteBuffer CLOSED =
@@ -69,7 +72,7 @@ public final class TidemarkJournal implements StoredJournal {
    */
   private final int origin;
 
-  // What the last scan has found.
+  // The following fields hold the results of the last scan of the topic.
   private final long[] ends;
   private final Map<String, Long> purgedAt = new ConcurrentHashMap<>();
   private final Set<String> writtenByOthers = ConcurrentHashMap.newKeySet();
@@ -117,7 +120,7 @@ public final class TidemarkJournal implements StoredJournal {
     return plugins;
   }
 
-  /** It reads the topic itself, because no query lists the entities that have only a snapshot. */
+  /** Scans the topic directly, because no query lists the entities that have only a snapshot. */
   @Override
   public Map<String, EntityFingerprint> versions() {
     Map<String, EntityFingerprint> all = new HashMap<>();
@@ -131,7 +134,10 @@ public final class TidemarkJournal implements StoredJournal {
     return all;
   }
 
-  /** Whether each outbox and projection was at its end in the last {@link #versions}, by name. */
+  /**
+   * Returns, by name, whether each outbox and projection has processed all the events that the last
+   * call of {@link #versions} found.
+   */
   public Map<String, Boolean> projections(Predicate<String> isCopied) {
     return readers.areAtEnd(
         isCopied,
@@ -304,7 +310,7 @@ public final class TidemarkJournal implements StoredJournal {
     return events.stream().map(it -> new EntityEvent(id, it)).toList();
   }
 
-  /** The first request to the journal creates its topic. */
+  /** Opens a reader after a dummy lookup, which creates the journal's topic if it is missing. */
   private PartitionReader readerOf(int partition) {
     return await(
         journalStores ->
@@ -359,7 +365,7 @@ public final class TidemarkJournal implements StoredJournal {
     return await(journalStores -> journalStores.states().get(id));
   }
 
-  /** A node's commands reach a partition in their order, so they need not wait for each other. */
+  /** Pipelines the appends, which is safe because a partition runs a node's commands in order. */
   @Override
   public void append(List<EntityEvent> events, Map<String, Long> highest) {
 

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * configuration.
  */
 public final class JdbcJournal extends SqlJournal {
-  /** The plugin reads the settings of durable states only here. */
+  /** The only configuration path from which the JDBC plugin reads its durable state settings. */
   private static final String STATE_STORE = "jdbc-durable-state-store";
 
   private static final String INSERT =

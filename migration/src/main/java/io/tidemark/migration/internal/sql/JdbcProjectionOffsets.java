@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable states) {
   private record Stored(String name, String key, long offset) {}
 
-  /** Whether each projection has handled everything of its tags, by name. */
+  /** Returns, by name, whether each projection has reached the last offset of all its tags. */
   Map<String, Boolean> read(Config config) {
     Map<String, List<Stored>> byName =
         Stream.of("jdbc", "slick")

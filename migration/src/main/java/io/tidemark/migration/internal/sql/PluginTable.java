@@ -38,7 +38,10 @@ public record PluginTable(
         database, name, columns, exists, !exists || database.hasRowVersions(name));
   }
 
-  /** SQL for a hash of the version of a row, in the table with this alias. It reads no payload. */
+  /**
+   * Returns an SQL expression that hashes a row's version without reading its payload, given the
+   * table's alias in the query.
+   */
   String stamp(String alias) {
     return showsEdits ? "hashtext(" + alias + ".xmin::text)" : "0";
   }
@@ -47,7 +50,7 @@ public record PluginTable(
     return schema.isBlank() ? table : schema + "." + table;
   }
 
-  /** Replaces "{table}", and the keys of columns in braces. */
+  /** Fills the table and column names into a template's placeholders, such as "{table}". */
   String sql(String template) {
     return KEY.matcher(template)
         .replaceAll(
@@ -63,7 +66,9 @@ public record PluginTable(
     return exists ? database.select(sql(template), reader, parameters) : () -> null;
   }
 
-  /** The first column of the first row; 0 for none, and for null. */
+  /**
+   * Returns the first column of a query's first row, or 0 if there is no row or the value is null.
+   */
   long number(String template, Object... parameters) {
     return select(template, row -> row.getLong(1), parameters).first().orElse(0L);
   }
@@ -104,7 +109,10 @@ public record PluginTable(
         "pg_constraint where conrelid = to_regclass(?) and conname = ?", name, CLOSED);
   }
 
-  /** A closed table refuses inserts and updates. The change waits for open transactions. */
+  /**
+   * Adds or drops the constraint that rejects inserts and updates. This waits up to a minute for
+   * open transactions on the table.
+   */
   void setClosed(boolean isClosed) {
     if (isClosed != isClosed()) {
       database.update(

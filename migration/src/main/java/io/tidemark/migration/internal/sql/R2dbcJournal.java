@@ -115,7 +115,7 @@ public final class R2dbcJournal extends SqlJournal {
       properties.put("password", URLDecoder.decode(login.group(2), UTF_8));
       rest = rest.substring(login.end());
     }
-    // The two drivers spell these options differently.
+    // Translate the SSL and schema options from the R2DBC driver's spelling to the JDBC driver's.
     rest =
         Pattern.compile("[?&]ssl\\w+=")
             .matcher(rest)
@@ -182,7 +182,10 @@ public final class R2dbcJournal extends SqlJournal {
         parameters);
   }
 
-  /** Queries by slices sort by timestamps, so those of an entity must rise. */
+  /**
+   * Inserts events, and raises their timestamps where necessary to keep them increasing for each
+   * entity. Queries by slices sort by timestamp, and could otherwise reorder the events.
+   */
   @Override
   public void append(List<EntityEvent> events, Map<String, Long> highest) {
     String sql =
@@ -273,7 +276,7 @@ public final class R2dbcJournal extends SqlJournal {
     return hasJson(plugin) ? "convert_from(?, 'UTF8')::jsonb" : "?";
   }
 
-  /** The plugin's payload for something deleted. */
+  /** Returns the placeholder payload for a deletion marker or a deleted state. */
   private SerializedPayload nothingIn(String plugin) {
     return new SerializedPayload(0, "", UTF_8.encode(hasJson(plugin) ? "{}" : ""));
   }

@@ -33,10 +33,16 @@ final class R2dbcProjectionOffsets {
               "time-window",
               "5m"));
 
-  /** An instance of a projection deletes the offsets of its slices that are older than this. */
+  /**
+   * The slices of one projection instance, and the time before which its offsets may have been
+   * evicted.
+   */
   private record Window(int minSlice, int maxSlice, Instant start) {}
 
-  /** The time is null if all events are deleted, perhaps before the projection began. */
+  /**
+   * An entity's latest event or revision. The time is null if all its events are deleted, which may
+   * have happened before the projection began.
+   */
   private record LastChange(String id, int slice, long number, Timestamp time) {
     boolean isBefore(Window retained) {
       return time == null
@@ -59,7 +65,7 @@ final class R2dbcProjectionOffsets {
     window = store.getDuration("time-window");
   }
 
-  /** Whether each projection has handled everything of its entity types, by name. */
+  /** Returns, by name, whether each projection has processed all changes of its entity types. */
   Map<String, Boolean> read(PluginTable journal, List<PluginTable> states) {
     Map<String, Boolean> result = new TreeMap<>();
     offsets

@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class SqlDatabase {
   private static final int FETCH_ROWS = 200;
 
-  /** The most that the rows of one fetch may contain. Drivers need a multiple of it in the heap. */
+  /** The maximum size of the rows in one fetch. A driver needs several times as much heap. */
   private static final long FETCH_BYTES = Runtime.getRuntime().maxMemory() / 16;
 
   private static final int TIMEOUT_MS = 3_600_000;
@@ -58,7 +58,8 @@ final class SqlDatabase {
   private final AtomicLong largestRowBytes = new AtomicLong(1);
 
   /**
-   * @param setting where the address is from. Errors name it, since a URL may have a password
+   * @param setting the configuration path of the address. Error messages show it instead of the
+   *     URL, which may contain a password
    */
   SqlDatabase(String setting, Address address) {
     this.setting = setting;
@@ -89,7 +90,10 @@ final class SqlDatabase {
     }
   }
 
-  /** PostgreSQL's column xmin has the transaction that last wrote a row. A view lacks it. */
+  /**
+   * Returns whether the table has PostgreSQL's system column xmin, the ID of the transaction that
+   * last wrote each row. Views lack this column.
+   */
   boolean hasRowVersions(String table) {
     return isInCatalog("pg_attribute where attrelid = to_regclass(?) and attname = 'xmin'", table);
   }

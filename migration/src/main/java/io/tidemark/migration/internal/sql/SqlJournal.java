@@ -54,7 +54,9 @@ public abstract class SqlJournal implements StoredJournal {
 
   abstract PluginTable statesOf(String id);
 
-  /** The undeleted events that meet a condition, which ends with their order. */
+  /**
+   * Selects the undeleted events that match an SQL condition, which includes the ORDER BY clause.
+   */
   abstract ResultCursor<EntityEvent> eventsWhere(String condition, Object... parameters);
 
   /**
@@ -136,7 +138,10 @@ public abstract class SqlJournal implements StoredJournal {
             });
   }
 
-  /** SQL for a hash of the versions of all rows of the event with the alias "e". */
+  /**
+   * Returns an SQL expression that hashes the versions of an event's rows. The query must give the
+   * event table the alias "e".
+   */
   String eventStamp() {
     return journal().stamp("e");
   }

@@ -286,7 +286,10 @@ public final class JournalState implements ReplicatedState {
     return expected == JournalCommand.ANY || expected == actual;
   }
 
-  /** Returns the reply to a write that cannot run; otherwise null. */
+  /**
+   * Returns an error reply if the key is reserved, the write is too large or the disk is full, and
+   * null if the write may proceed.
+   */
   private ByteBuffer check(String name, ByteBuffer key, List<Entry> entries) {
     if (name.isEmpty() || name.charAt(0) == 0 || name.startsWith(HOLDS)) {
       return Result.failure(ErrorCode.INVALID_REQUEST, "this key is reserved");
@@ -388,7 +391,11 @@ public final class JournalState implements ReplicatedState {
     }
   }
 
-  /** Answers a recovery's read. Only the leader knows whether a write is still uncommitted (J8). */
+  /**
+   * Returns the encoded heads of a recovering entity's streams. It refuses during a migration,
+   * while the entity has an uncommitted write, and on a follower, which cannot know of such writes
+   * (J8).
+   */
   private ByteBuffer settledHeads(String persistenceId) {
     String events = StreamId.Kind.EVENTS.of(persistenceId).key();
     String snapshots = StreamId.Kind.SNAPSHOTS.of(persistenceId).key();

@@ -9,7 +9,7 @@ package io.tidemark.cluster.internal.journal.state;
  * trigger a compaction that cannot remove them, and would not trigger another one later.
  */
 final class ObsoleteRevisionEstimator {
-  /** The bytes that the records below an offset have replaced. */
+  /** The estimated bytes of the revisions that were superseded by records below an offset. */
   private record Count(long end, long bytes) {}
 
   private Count all = new Count(0, 0);

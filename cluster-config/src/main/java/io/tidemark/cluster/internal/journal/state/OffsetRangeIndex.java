@@ -32,7 +32,7 @@ final class OffsetRangeIndex {
    */
   private static final int LEAST_GAP = 128;
 
-  /** The end is exclusive. */
+  /** A range of log offsets whose end is exclusive. */
   record Range(long start, long end) {
     static final Range NONE = new Range(Long.MAX_VALUE, Long.MAX_VALUE);
   }
@@ -40,7 +40,7 @@ final class OffsetRangeIndex {
   private final Map<Long, Ranges> terms = new HashMap<>();
   private int ranges;
 
-  /** Offsets must not decrease. */
+  /** Records that the key occurs at this offset. Offsets must not decrease between calls. */
   void add(IndexKey term, long offset) {
     Ranges own = terms.computeIfAbsent(keyOf(term), key -> new Ranges());
     ranges += own.add(offset, offset + 1);
@@ -70,7 +70,7 @@ final class OffsetRangeIndex {
     }
   }
 
-  /** The first range at or after an offset that may have one of the terms. */
+  /** Returns the first range at or after an offset that may contain one of the wanted keys. */
   Range next(List<IndexKey> wanted, long from) {
     Range first = Range.NONE;
     for (IndexKey term : wanted) {
@@ -116,7 +116,7 @@ final class OffsetRangeIndex {
   }
 
   private static final class Ranges {
-    /** Starts and ends in turn, strictly increasing. */
+    /** The ranges as alternating start and end offsets, in strictly increasing order. */
     private long[] bounds = new long[2];
 
     private int size;

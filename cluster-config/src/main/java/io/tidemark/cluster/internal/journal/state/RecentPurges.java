@@ -26,7 +26,7 @@ import java.util.UUID;
 final class RecentPurges {
   private static final int KEPT_STREAMS = 10_000;
 
-  /** The oldest first. */
+  /** The offsets of committed purges by the hash of the stream's key, oldest first. */
   private final Map<Long, Long> committed = new LinkedHashMap<>();
 
   private final Map<Long, Long> inFlight = new HashMap<>();
@@ -63,7 +63,10 @@ final class RecentPurges {
     return committed.size() > KEPT_STREAMS;
   }
 
-  /** Scans need a purge until the cleaner has removed its tombstone. */
+  /**
+   * Forgets the oldest surplus purges, but only below the offset up to which compaction has removed
+   * tombstones. Scans still need the later purges to skip erased records.
+   */
   void forgetBelow(long offset) {
     Iterator<Long> oldest = committed.values().iterator();
     while (hasSurplus() && oldest.next() < offset) {

@@ -44,7 +44,7 @@ final class ScanExecutor {
   private static final int MAX_FETCHES = 16;
   private static final int MAX_SCANS_OF_FETCH = 256;
 
-  /** A guess, for the size of a fetch. */
+  /** The assumed size of a record, for estimating how many bytes to fetch for an offset range. */
   private static final int RECORD_BYTES = 1 << 10;
 
   private static final long FORGET_NANOS = 60_000_000_000L;

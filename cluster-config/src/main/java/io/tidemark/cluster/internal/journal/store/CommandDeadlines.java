@@ -68,7 +68,10 @@ public final class CommandDeadlines {
             });
   }
 
-  /** Runs a recovery's read, but returns empty if a failed command could still run after it. */
+  /**
+   * Reads an entity's heads for its recovery. Returns empty if a command that was reported as
+   * failed could still run after the read.
+   */
   public CompletionStage<Optional<EntityHeads>> readHeads(
       Supplier<CompletionStage<Optional<EntityHeads>>> read) {
     long superseded = supersededCommands.get();
@@ -110,7 +113,9 @@ public final class CommandDeadlines {
                     ErrorCode.REQUEST_TIMED_OUT,
                     "the request reached the leader too late. Nothing was written. Check the cluster with bin/tidemark status");
               }
-              // The caller still waits: the log's time has jumped, or a leader has just returned.
+              // The deadline passed although the caller is still waiting, as after a jump of the
+              // leader's clock or an outage. Nothing was written, so retry once with a new
+              // deadline.
               return run(command, validMs, false);
             });
   }

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletionStage;
 public final class EntityIncarnation {
   private final String persistenceId;
 
-  /** The actor's last number, and the journal's highest one as far as the actor knows. */
+  /** The actor's last sequence number, which can be ahead of the highest one in the journal. */
   private long last;
 
   private long stored;

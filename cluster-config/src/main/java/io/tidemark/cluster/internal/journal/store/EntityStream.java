@@ -37,7 +37,7 @@ import java.util.function.Supplier;
  *     erased data back; see {@link Append}
  */
 public record EntityStream(JournalPartitions streams, StreamId id, long since) {
-  /** It fits into the smallest frames of Akka's transport. */
+  /** The size of a page of records, chosen to fit into the frames of Akka's transport. */
   static final int PAGE_BYTES = 128 << 10;
 
   public static final int MAX_ID_CHARS = 1_000;
@@ -47,7 +47,7 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
 
   public EntityStream {
     String text = id.persistenceId();
-    // Half of a surrogate pair would become '?', and so the key of another entity.
+    // UTF-8 encodes an unpaired surrogate as '?', which could give two entities the same key.
     if (text.length() > MAX_ID_CHARS
         || text.codePoints().anyMatch(it -> Character.getType(it) == Character.SURROGATE)) {
       throw new JournalException(
@@ -69,7 +69,10 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
     return withEntityInErrors(streams.settledHeads(partition(), id.persistenceId()));
   }
 
-  /** Returns the head after all earlier writes that may commit, if possible without writing. */
+  /**
+   * Looks up the stream's head for a recovery, including all earlier writes that may still commit.
+   * It tries a read first, and falls back to a command that is ordered after those writes.
+   */
   CompletionStage<Result> recover() {
     return settledHeads()
         .thenCompose(
@@ -144,7 +147,10 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
             });
   }
 
-  /** Loads a value of this size, which is in the heap both in parts and as a whole. */
+  /**
+   * Runs a load once twice the value's size has been reserved, because the heap holds both the
+   * parts and the joined value.
+   */
   <T> CompletionStage<T> withMemory(long bytes, Supplier<CompletionStage<T>> load) {
     return streams.withMemory(2 * bytes, load);
   }
@@ -165,7 +171,10 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
             });
   }
 
-  /** The index has only hashes, so this is the check that the records are the entity's own. */
+  /**
+   * Returns a page's records after checking that they belong to this stream. The journal's index
+   * stores only hashes of keys, so a collision could otherwise return another entity's data.
+   */
   List<Record> recordsOf(StreamPage page) {
     List<Record> records = page.records();
     if (!records.isEmpty() && !UTF_8.encode(id.key()).equals(records.get(0).key())) {
@@ -205,7 +214,7 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
             || cause.error() == ErrorCode.CONCURRENT_MODIFICATION);
   }
 
-  /** The most bytes that the values of one append can have. */
+  /** Returns the maximum total size of the values in one append. */
   int room() {
     return streams.maxBytes() - 2 * JournalCommand.RECORD_BYTES - id.key().getBytes(UTF_8).length;
   }

@@ -33,10 +33,13 @@ public final class EventReplay {
   /** The rest of the current page, the oldest first. Its large writes are loaded one at a time. */
   private final Deque<Record> unread = new ArrayDeque<>();
 
-  /** Null once the walk back has begun. */
+  /** The head from which to follow the links backwards, or null once the replay has begun. */
   private StreamHead head;
 
-  /** The head of the history that is read. Events up to {@code to} after it follow a purge. */
+  /**
+   * The offset of the entity's last record when the replay began. A requested sequence number at a
+   * higher offset means that the entity was purged and has written new events since.
+   */
   private long lastOffset;
 
   private int pageBytes = EntityStream.PAGE_BYTES;
@@ -55,7 +58,7 @@ public final class EventReplay {
     this.to = Math.min(to, head.number());
   }
 
-  /** Call it before the first page. */
+  /** Sets the page size. Call this before reading the first page. */
   public EventReplay withPageBytes(int bytes) {
     pageBytes = bytes;
     return this;
@@ -166,7 +169,10 @@ public final class EventReplay {
     return events;
   }
 
-  /** Removes the first unread record, which has this value. */
+  /**
+   * Consumes the first unread record, whose decoded value is given, and adds its requested,
+   * undeleted events to the list.
+   */
   private void take(JournalRecord value, List<StoredEvent> events) {
     Record record = unread.remove();
     if (value instanceof JournalRecord.Events write) {
@@ -188,7 +194,11 @@ public final class EventReplay {
     return stream.failure(ErrorCode.EVENTS_DELETED, "it was purged while its events were read");
   }
 
-  /** A deletion hides no event that follows it, even if a purge has lowered the numbers. */
+  /**
+   * Returns the sequence number up to which a record deletes events, or 0 if it is not a deletion.
+   * The result is capped at the entity's highest sequence number at that record, so that the
+   * deletion cannot hide later events even if a purge has reset the sequence numbers.
+   */
   static long deletedBy(Record record) {
     return JournalRecord.fieldsOf(record.value()) instanceof JournalRecord.EventsDeleted deletion
         ? Math.min(deletion.toSequenceNr(), StreamLinkHeader.in(record.headers()).number())

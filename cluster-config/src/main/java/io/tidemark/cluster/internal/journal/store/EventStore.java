@@ -30,9 +30,9 @@ public final class EventStore {
   }
 
   /**
-   * The record of an atomic write.
+   * Encodes an atomic write as an entry to append.
    *
-   * @throws JournalException when it is too large
+   * @throws JournalException if the write is too large
    */
   public Entry entryOf(String persistenceId, List<StoredEvent> events) {
 
@@ -48,20 +48,26 @@ public final class EventStore {
    * Encodes events that a journal migration copies. Without events, the record only raises the
    * entity's highest sequence number.
    *
-   * @param origin a negative number that stands for that journal
+   * @param origin a negative number that identifies the source journal
    */
   public Entry migrated(String persistenceId, int origin, long highest, List<StoredEvent> events) {
     return LargeValueStore.entryOf(
         stream(persistenceId), highest, Entry.KEEP_ALL, new JournalRecord.Events(origin, events));
   }
 
-  /** Appends records if the entity's highest sequence number is this one. They may leave gaps. */
+  /**
+   * Appends the entries if the entity's highest sequence number is {@code highest}. The entries may
+   * skip sequence numbers.
+   */
   public CompletionStage<Void> append(String persistenceId, long highest, List<Entry> entries) {
     return LargeValueStore.appendAfter(stream(persistenceId), highest, entries)
         .thenApply(head -> null);
   }
 
-  /** Includes all writes that were acknowledged before the call. */
+  /**
+   * Reads the entity's highest sequence number and last offset, which reflect all writes that were
+   * acknowledged before the call.
+   */
   public CompletionStage<StreamHead> head(String persistenceId) {
     return stream(persistenceId).head();
   }
@@ -72,9 +78,9 @@ public final class EventStore {
   }
 
   /**
-   * The offset of the record with the entity's last event; −1 when it has none.
+   * Finds the offset of the record with the entity's last event, or −1 if there is none.
    *
-   * @param countsDeletions whether a deletion of events counts as one
+   * @param countsDeletions whether a deletion marker also counts as an event
    */
   public CompletionStage<Long> lastEventOffset(String persistenceId, boolean countsDeletions) {
     EntityStream stream = stream(persistenceId);
@@ -118,8 +124,9 @@ public final class EventStore {
   }
 
   private static CompletionStage<Void> delete(EntityStream stream, StreamHead head, long to) {
-    // Later events may be appended meanwhile. An atomic write stays until its last event is
-    // deleted, and parts stay because their write may still end.
+    // Find the offset from which compaction must keep records. It must spare events that are
+    // appended meanwhile, atomic writes with an undeleted event, and the parts of a large write
+    // that may still complete.
     long[] keepFrom = {head.offset() + 1};
     boolean[] isNeeded = {to > 0};
     return stream
@@ -150,12 +157,17 @@ public final class EventStore {
             });
   }
 
-  /** Removes all streams of an entity, so that it starts again at number 1. */
+  /**
+   * Erases an entity's events, snapshots and durable state, so that its sequence numbers restart at
+   * 1.
+   */
   public CompletionStage<Void> purge(String persistenceId) {
     return purge(persistenceId, "");
   }
 
-  /** The same for an entity whose durable state has a tag. */
+  /**
+   * Erases an entity, and reports the deletion of its durable state to queries by the given tag.
+   */
   public CompletionStage<Void> purge(String persistenceId, String stateTag) {
     return stream(persistenceId).purge(stateTag);
   }

@@ -32,12 +32,15 @@ import java.util.concurrent.CompletionStage;
  * record, no other write to this entity's events (or to its durable state) does.
  */
 public final class LargeValueStore {
-  /** Writers and readers have a whole value on the heap, several times. */
+  /** The maximum size of a value, of which writers and readers hold several copies on the heap. */
   private static final int MAX_BYTES = 64 << 20;
 
   private LargeValueStore() {}
 
-  /** The encoded events or state; empty if they were deleted, and the cleaner has removed them. */
+  /**
+   * Joins the parts into the encoded events or state. The result is empty if the value was deleted
+   * and compaction has removed its parts.
+   */
   public static CompletionStage<Optional<ByteBuffer>> load(
       JournalPartitions streams, StreamId id, LargeValueCommit large) {
     return load(new EntityStream(streams, id), large)
@@ -134,7 +137,10 @@ public final class LargeValueStore {
         : first.thenCompose(head -> appendAfter(stream, head.number(), rest));
   }
 
-  /** It starts again if a deletion comes between its parts. */
+  /**
+   * Writes one large value as parts and a commit record, and starts over if a deletion is appended
+   * in between.
+   */
   private static CompletionStage<StreamHead> append(
       EntityStream stream, long highest, Entry whole) {
     return stream.fromHead(

@@ -29,7 +29,7 @@ import java.util.concurrent.CompletionStage;
  * @param reader the kind and name of the outbox or projection, such as {@code outbox/orders}
  */
 public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, int partition) {
-  /** Notes the first type, and fails for any other. */
+  /** Stores the entity type on first use, and fails if a different type is already stored. */
   public CompletionStage<Void> require(String type) {
     return streams
         .head(partition, key())
@@ -52,7 +52,7 @@ public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, in
                         }));
   }
 
-  /** For a reader whose offset is deleted. */
+  /** Removes the stored entity type, for a reader whose offset is being deleted. */
   public CompletionStage<Result> forget() {
     return write(ANY, List.of());
   }
@@ -79,7 +79,8 @@ public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, in
   private CompletionStage<Result> write(long behind, List<String> types) {
     Entry entry =
         new Entry(0, Entry.KEEP_NONE, new FieldWriter().list(types, FieldWriter::text).toBuffer());
-    // It changes no entity, so a journal that a migration has closed takes it, too.
+    // Mark the append as a migration's, so that it also succeeds while a migration has closed the
+    // journal. That is safe because it changes no entity.
     return streams.run(
         partition,
         new Append(key(), ANY, behind, MigrationJournalPartitions.SINCE, List.of(entry)));

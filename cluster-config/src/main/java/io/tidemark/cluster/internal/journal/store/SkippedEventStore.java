@@ -28,7 +28,7 @@ import java.util.concurrent.CompletionStage;
  * @param reader the kind and name of the outbox or projection, such as {@code outbox/orders}
  */
 public record SkippedEventStore(JournalPartitions streams, String reader) {
-  /** Replaces the reader's last failure in this partition. */
+  /** Records the event on which the reader has failed, replacing the partition's previous one. */
   public CompletionStage<?> noteFailure(ScannedRecord write, long sequenceNr) {
     FieldWriter value =
         new FieldWriter().text(hashOf(write.id(), sequenceNr)).number(write.offset());
@@ -41,7 +41,10 @@ public record SkippedEventStore(JournalPartitions streams, String reader) {
         .thenApply(head -> head.offset() >= 0);
   }
 
-  /** Fails with INVALID_REQUEST unless this is the reader's last failure in its partition. */
+  /**
+   * Marks an event as skipped. Fails with INVALID_REQUEST unless it is the event on which the
+   * reader last failed in that partition.
+   */
   public CompletionStage<?> skip(String persistenceId, long sequenceNr) {
     StreamId id = StreamId.Kind.EVENTS.of(persistenceId);
     return streams

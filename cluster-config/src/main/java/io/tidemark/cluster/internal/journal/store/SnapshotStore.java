@@ -92,7 +92,10 @@ public final class SnapshotStore {
                     : save(stream, snapshot, all, index + 1, offset));
   }
 
-  /** The snapshot in the range with the highest sequence number; of several, the last saved. */
+  /**
+   * Loads the snapshot with the highest sequence number in the range. If several have that sequence
+   * number, the one that was saved last wins.
+   */
   public CompletionStage<Optional<Snapshot>> load(String persistenceId, SnapshotRange range) {
     EntityStream stream = stream(persistenceId, JournalCommand.ANY);
     return order.run(
@@ -133,7 +136,10 @@ public final class SnapshotStore {
             });
   }
 
-  /** A search that meets a large snapshot begins again when there is memory for that. */
+  /**
+   * Runs a search. If it stops at a snapshot with too many parts, this reserves memory for that
+   * snapshot and searches again.
+   */
   private static CompletionStage<Optional<Snapshot>> load(
       EntityStream stream, StreamHead head, Search search) {
     var walk = new StreamWalk(head.offset(), 0, 0, SEARCH_BYTES, Integer.MAX_VALUE);
@@ -148,7 +154,10 @@ public final class SnapshotStore {
                         () -> load(stream, head, new Search(search.range, Integer.MAX_VALUE))));
   }
 
-  /** The space of a deleted snapshot returns when all snapshots before it are deleted, too. */
+  /**
+   * Deletes the snapshots in the range. Compaction can reclaim a snapshot's disk space only when
+   * all snapshots saved before it have been deleted too.
+   */
   public CompletionStage<Void> delete(String persistenceId, SnapshotRange range) {
     return delete(persistenceId, range, JournalCommand.ANY);
   }
@@ -194,7 +203,7 @@ public final class SnapshotStore {
     return new EntityStream(streams, StreamId.Kind.SNAPSHOTS.of(persistenceId), since);
   }
 
-  /** Picks the parts of whole, undeleted snapshots from a walk. */
+  /** Selects the parts of complete, undeleted snapshots from records that are read newest first. */
   private static final class Undeleted {
     private final List<SnapshotRange> deleted = new ArrayList<>();
 
@@ -218,12 +227,12 @@ public final class SnapshotStore {
     private final Undeleted undeleted = new Undeleted();
     private final SnapshotRange range;
 
-    /** The parts of the best snapshot so far, the first one first. */
+    /** The parts read so far of the best matching snapshot, in ascending order. */
     private final Deque<SnapshotPart> best = new ArrayDeque<>();
 
     private final int maxParts;
 
-    /** Not 0 if it has stopped at a snapshot with more parts. */
+    /** The part count of the too large snapshot at which the search stopped, or 0 if it did not. */
     private int neededParts;
 
     Search(SnapshotRange range, int maxParts) {

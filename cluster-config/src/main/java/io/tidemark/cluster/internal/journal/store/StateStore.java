@@ -27,14 +27,17 @@ import java.util.concurrent.CompletionStage;
 public final class StateStore {
   private final JournalPartitions streams;
 
-  /** Akka does not wait for a deletion before it sends the next change. */
+  /**
+   * Orders each entity's operations, because Akka sends the next change without waiting for a
+   * deletion to complete.
+   */
   private final PerEntitySequencer order = new PerEntitySequencer();
 
   public StateStore(JournalPartitions streams) {
     this.streams = streams;
   }
 
-  /** Empty if the entity has never had a state, or was purged. */
+  /** Reads the latest revision, or empty if the entity has never had a state or was purged. */
   public CompletionStage<Optional<State>> get(String persistenceId) {
     return order.run(persistenceId, () -> read(stream(persistenceId)));
   }
@@ -59,15 +62,18 @@ public final class StateStore {
     return replace(persistenceId, revision - 1, state);
   }
 
-  /** Stores a state with any higher revision, if the current one is this one; 0 for none. */
+  /**
+   * Stores a state if the stored revision is {@code current}, which is 0 for a new entity. The new
+   * revision must be higher, but need not be the next one.
+   */
   public CompletionStage<Void> replace(String persistenceId, long current, State state) {
     return order.run(persistenceId, () -> write(stream(persistenceId), current, state));
   }
 
   /**
-   * The record has the tag of the deleted state, so that queries by tag see it.
+   * Stores a deletion with the tag of the deleted state, so that queries by that tag report it.
    *
-   * @param revision 0 for whichever is next
+   * @param revision the deletion's revision, or 0 to use the one after the stored revision
    */
   public CompletionStage<Void> delete(String persistenceId, long revision, long timestamp) {
     EntityStream stream = stream(persistenceId);

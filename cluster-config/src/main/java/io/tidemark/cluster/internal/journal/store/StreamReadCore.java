@@ -27,11 +27,15 @@ public final class StreamReadCore {
   private static final int MAX_READS = 100_000;
   private static final long PAUSE_NANOS = 50_000_000;
 
-  /** No method may call the core. */
+  /**
+   * Gives the core access to metadata and messaging. Its methods must not call back into the core.
+   */
   public interface Port {
     MetadataImage image();
 
-    /** Report the response, if one comes, with {@code answered}. */
+    /**
+     * Sends a read to a broker. Its response, if one arrives, must be passed to {@code answered}.
+     */
     void send(int broker, long requestId, ReadStreamRequest request);
   }
 
@@ -94,16 +98,19 @@ public final class StreamReadCore {
     int broker = order.get(read.attempts++ % order.size());
     read.hasAskedAll = read.attempts >= order.size();
     read.lastError = ErrorCode.REQUEST_TIMED_OUT;
-    // The replica keeps the read queued until shortly after its next turn to be asked. If that
-    // request does not come, another replica has answered. A read that starts just before the
-    // deadline would end too late.
+    // Let the replica queue the read until shortly after it would be asked again, because without
+    // that retry another replica must have answered. Also leave one attempt's time before the
+    // deadline, since a read that starts later would finish too late.
     long maxWait =
         Math.min((order.size() + 1) * attemptNanos, call.deadline() - now - attemptNanos);
     var request = new ReadStreamRequest(id, read.walk, (int) (Math.max(0, maxWait) / 1_000_000));
     port.send(broker, call.state().send(now + attemptNanos), request);
   }
 
-  /** The in-sync replicas that run: the own one, the leader, and the others. */
+  /**
+   * Returns the registered brokers to ask, in order: this node if it is in sync, the leader, and
+   * the other in-sync replicas.
+   */
   private List<Integer> orderOf(PartitionState state, MetadataImage image) {
     return Stream.concat(Stream.of(self, state.leader()), state.isr().stream())
         .filter(it -> it == state.leader() || state.isr().contains(it))
@@ -130,7 +137,7 @@ public final class StreamReadCore {
     }
   }
 
-  /** Call it about every 50 ms, unless the core is idle. */
+  /** Retries and times out reads. Call this about every 50 ms unless the core is idle. */
   public void timePassed(long now) {
     reads.timePassed(
         now,
