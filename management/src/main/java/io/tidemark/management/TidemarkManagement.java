@@ -68,7 +68,7 @@ public final class TidemarkManagement {
     return ForeignStages.detach(
             Http.get(system)
                 .newServerAt("127.0.0.1", 0)
-                // Strangers must not fill the log.
+                // Disable logging, so that unauthenticated clients cannot flood the log.
                 .logTo(NoLogging.getInstance())
                 .bind(AkkaManagement.get(system.classicSystem()).getRoutes()))
         .thenApply(server -> new TidemarkManagement(typed, address, server));

@@ -246,7 +246,10 @@ public final class TidemarkMetrics implements MeterBinder {
         .register(registry);
   }
 
-  /** Each surviving node sees each failover, so take the maximum of these, not their sum. */
+  /**
+   * Registers the meters for entity failovers. Every surviving node reports the same failover, so
+   * aggregate these meters across nodes by maximum, not by sum.
+   */
   private void bindFailovers(MeterRegistry registry) {
     FunctionTimer.builder(
             "tidemark.entities.failovers",

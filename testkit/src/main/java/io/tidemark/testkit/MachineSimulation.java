@@ -85,7 +85,7 @@ public final class MachineSimulation<S> {
    * @param <R> the type of the reply
    * @param <C> the type of the command
    */
-  @SuppressWarnings("unchecked") // The class of the call declares R.
+  @SuppressWarnings("unchecked") // The command's class declares R.
   public <R, C extends Command<? super S, R>> MachineSimulation<S> withReplyRule(
       Class<C> type, ReplyRule<S, C, R> rule) {
     return with(
@@ -101,7 +101,7 @@ public final class MachineSimulation<S> {
    * @param <R> the type of the answer
    * @param <Q> the type of the query
    */
-  @SuppressWarnings("unchecked") // The class of the call declares R.
+  @SuppressWarnings("unchecked") // The query's class declares R.
   public <R, Q extends Query<? super S, R>> MachineSimulation<S> withAnswerRule(
       Class<Q> type, AnswerRule<S, Q, R> rule) {
     return with(

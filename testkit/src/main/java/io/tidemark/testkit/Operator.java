@@ -99,7 +99,7 @@ public final class Operator {
         status -> cluster.management(id).isDrained(id));
     cluster.stop(id);
     cluster.nodes().remove(id);
-    // The controller refuses until the node's session has ended.
+    // Retry, because the controller refuses until the node's broker session has ended.
     cluster.await(
         "node " + id + " to be unregistered",
         () ->

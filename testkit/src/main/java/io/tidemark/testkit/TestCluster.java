@@ -51,7 +51,10 @@ public abstract class TestCluster
         AutoCloseable {
   final int size;
 
-  /** How many test classes it runs for: a class, and those that are nested in it. */
+  /**
+   * The number of running test classes that share this cluster, including nested classes. It is 0
+   * if each test gets its own cluster.
+   */
   private int classes;
 
   TestCluster(int size) {
@@ -307,7 +310,7 @@ public abstract class TestCluster
         .orElseThrow();
   }
 
-  /** Throws if a node has failed in a way that makes all waiting useless. */
+  /** Throws if a node has failed unexpectedly, so that a wait fails early instead of timing out. */
   abstract void checkNodes();
 
   final void checkPair(int one, int other) {

@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * node's log.
  */
 public final class TidemarkProcesses extends TestCluster {
-  /** Several JVMs start at the same time, perhaps on a busy machine. */
+  /** A generous timeout, because several JVMs start at the same time, perhaps on a busy host. */
   static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
   private final ApplicationLaunchSpec application;
@@ -217,7 +217,9 @@ public final class TidemarkProcesses extends TestCluster {
     return client;
   }
 
-  /** The next {@link #client} is a new one, for other nodes. */
+  /**
+   * Makes the next call of {@link #client} create a new client, after nodes were added or restored.
+   */
   synchronized void forgetClient() {
     client = null;
   }
@@ -297,7 +299,11 @@ public final class TidemarkProcesses extends TestCluster {
     return nodes().log(id);
   }
 
-  /** When this returns, the node has applied all faults, or will as soon as it runs. */
+  /**
+   * Asks the node's agent whether the node is ready. An answer also confirms that all requested
+   * faults are in effect. For a node that is paused or not running, it returns false without
+   * waiting.
+   */
   private boolean isReady(int id) {
     ApplicationNodes all = nodes();
     Supplier<Optional<Boolean>> answer = all.faults(id).askIfReady();

@@ -254,7 +254,10 @@ public final class TidemarkTestKit extends TestCluster {
     }
   }
 
-  /** Outside its test mode, Artery accepts the command to drop messages but still delivers them. */
+  /**
+   * Returns the nodes, or throws if network faults are not enabled. Outside its test mode, Artery
+   * would accept the command to drop messages but still deliver them.
+   */
   private InProcessNodes nodesForNetworkFault(String action) {
     InProcessNodes running = nodes();
     if (!networkFaults) {

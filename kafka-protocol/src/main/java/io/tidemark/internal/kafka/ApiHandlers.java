@@ -91,7 +91,7 @@ final class ApiHandlers {
     return byApi.keySet();
   }
 
-  /** Null for an API that is not offered. */
+  /** Returns the API's handler, or null if the API is not supported. */
   Handler<AbstractRequest, KafkaClientIdentity> get(ApiKeys api) {
     return byApi.get(api);
   }

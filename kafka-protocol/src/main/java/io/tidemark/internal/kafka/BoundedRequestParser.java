@@ -60,7 +60,8 @@ final class BoundedRequestParser extends ByteBufferAccessor {
 
   static Parsed body(RequestContext context, ByteBuffer payload) {
     RequestHeader header = context.header;
-    // The context answers an unknown version of ApiVersions, and rejects that of other APIs.
+    // The body of an unsupported version is not parsed. Kafka's request context throws, except for
+    // ApiVersions, whose error response lets the client choose a supported version.
     if (!header.isApiVersionSupported()) {
       return new Parsed(context, context.parseRequest(ByteBuffer.allocate(0)).request, 0);
     }

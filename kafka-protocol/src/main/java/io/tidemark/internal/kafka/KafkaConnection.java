@@ -51,9 +51,10 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
   private PrincipalQuota quota;
 
   /**
-   * @param onAnswered is called when one of its requests has an answer
-   * @param incompleteBytes the size of the request that is still arriving
-   * @param fail closes it, with a reason
+   * @param onAnswered is called whenever a request of this connection has completed
+   * @param incompleteBytes returns how many bytes of a partly received request count towards the
+   *     client's memory usage
+   * @param fail closes the connection, and logs the given reason
    */
   KafkaConnection(
       String id,
@@ -123,7 +124,10 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
     pendingLogin = handshake;
   }
 
-  /** The waiting login, when all earlier answers are sent; else null. */
+  /**
+   * Removes and returns the waiting SASL re-authentication request. Returns null if there is none,
+   * or if earlier responses have yet to be sent.
+   */
   NetworkReceive takeLogin() {
     NetworkReceive due = exchanges.isEmpty() && !isWriting() ? pendingLogin : null;
     if (due != null) {
@@ -132,7 +136,10 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
     return due;
   }
 
-  /** The oldest request, if it is answered; else null. */
+  /**
+   * Removes and returns the oldest request, and releases its receive buffer. Returns null if there
+   * is no request, or if the oldest has not completed.
+   */
   RequestExchange takeAnswered() {
     if (exchanges.isEmpty() || !exchanges.peek().isAnswered()) {
       return null;

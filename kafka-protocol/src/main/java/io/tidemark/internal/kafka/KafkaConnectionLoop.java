@@ -52,7 +52,7 @@ import org.slf4j.Logger;
 public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(KafkaConnectionLoop.class);
 
-  /** Larger than a produce request with a batch for each of many partitions. */
+  /** The size limit of a request, which leaves room for a Produce request with many batches. */
   static final int MAX_REQUEST_BYTES = 32 << 20;
 
   private static final long IDLE_MS = TimeUnit.MINUTES.toMillis(10);
@@ -113,7 +113,8 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     this.buffers = router.buffers;
     this.requestMemory = new KafkaRequestMemoryLimiter(budget);
     this.readBytes = budget.open(MemoryCategory.REQUESTS, "kafka-port");
-    // Above the limit of the buffers, so that incomplete requests cannot stop all reading.
+    // The pool is larger than the limit at which clients are disconnected for holding too much
+    // memory. Otherwise, incomplete requests could fill the pool and stop all reading.
     long maxRead = Math.max(MAX_REQUEST_BYTES, readBytes.limit()) * 5 / 4;
     this.receivePool =
         new SimpleMemoryPool(maxRead, MAX_REQUEST_BYTES, false, metrics.sensor("memory"));
@@ -152,7 +153,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     }
   }
 
-  /** Runs the task on the loop's thread; for any thread. */
+  /** Runs the task on the loop's thread. Any thread may call this method. */
   void execute(Runnable task) {
     if (Thread.currentThread() == thread) {
       task.run();
@@ -167,7 +168,8 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     thread = Thread.currentThread();
     while (!closed) {
       try {
-        // One for each poll, so that a flood of connections leaves time for the others.
+        // Register only one socket per iteration, so that a flood of new connections cannot starve
+        // the established ones.
         if (!accepted.isEmpty()) {
           register(accepted.remove());
           selector.wakeup();
@@ -188,7 +190,8 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
         List.copyOf(deferred).forEach(this::resume);
         readBytes.set(receivePool.size() - receivePool.availableMemory());
         if (receivePool.isOutOfMemory()) {
-          // Kafka's code takes the memory of a request as soon as its length has arrived.
+          // The selector allocates a request's buffer as soon as its length arrives, without
+          // telling us. Recount every connection to find the clients that fill the pool.
           List.copyOf(connections.values()).forEach(buffers::buffersChanged);
         }
         List.copyOf(authenticating).forEach(this::checkAuthentication);
@@ -257,7 +260,10 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     }
   }
 
-  /** Reads no request while too many are unanswered, or the principal is above its quota. */
+  /**
+   * Stops reading from a connection that cannot take another request or whose user is over quota,
+   * and otherwise resumes reading.
+   */
   private void muteOrUnmute(KafkaConnection connection) {
     throttled.remove(connection);
     if (channelOf(connection) == null) {

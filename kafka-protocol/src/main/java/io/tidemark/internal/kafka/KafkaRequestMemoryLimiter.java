@@ -40,7 +40,7 @@ final class KafkaRequestMemoryLimiter {
     this.maxBytes = budget.total() / 2;
   }
 
-  /** A larger request can never run. */
+  /** Returns the most heap that one request may need. A larger request is rejected. */
   long maxBytes() {
     return maxBytes;
   }
@@ -50,7 +50,9 @@ final class KafkaRequestMemoryLimiter {
   }
 
   /**
-   * @param isAlone whether its connection has no other request
+   * Returns whether a request that needs this much heap can start now.
+   *
+   * @param isAlone whether the request's connection has no other request in flight
    */
   synchronized boolean admits(long bytes, boolean isAlone) {
     return isHuge(bytes)

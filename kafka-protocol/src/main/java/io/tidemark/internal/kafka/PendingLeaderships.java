@@ -31,7 +31,10 @@ record PendingLeaderships(int brokerId, BrokerApi broker) {
    */
   private static final long START_NANOS = 5_000_000_000L;
 
-  /** Another broker may have told the client of a partition that this one does not know yet. */
+  /**
+   * How long a Produce request waits for an unknown partition. The client may have learned of the
+   * partition from a broker with newer metadata.
+   */
   private static final long METADATA_NANOS = 1_000_000_000L;
 
   /**

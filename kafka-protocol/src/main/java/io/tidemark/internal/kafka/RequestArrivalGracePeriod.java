@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  * next minute, so attackers cannot take turns to block the port.
  */
 final class RequestArrivalGracePeriod {
-  /** Twice what Kafka's producers send by default. */
+  /** The largest request that gets a grace period: twice the default limit of Kafka's producers. */
   private static final int ORDINARY_BYTES = 2 << 20;
 
   static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -24,7 +24,10 @@ final class RequestArrivalGracePeriod {
   private final Map<String, Long> awaitedSince = new HashMap<>();
   private long strictUntil = Long.MIN_VALUE;
 
-  /** How much of a connection's incomplete request counts against it. */
+  /**
+   * Returns how many bytes of a partly received request count towards disconnecting its client:
+   * either all of them, or none if the grace period applies.
+   */
   long hoardedBytes(String connection, long bytes, boolean isMemoryFull, long now) {
     if (bytes > 0
         && isMemoryFull

@@ -33,7 +33,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 final class RequestDeduplicator {
   private static final int MAX_REPEATED_CHARACTERS = 4 << 20;
 
-  /** The partitions that were named, by the topic's name and id. */
+  /** The partition numbers found in the request so far, keyed by topic name and ID. */
   private final Map<String, Set<Integer>> seen = new HashMap<>();
 
   private RequestDeduplicator() {}
@@ -92,7 +92,10 @@ final class RequestDeduplicator {
     }
   }
 
-  /** Each entry becomes a request of its own, which repeats the group's id. */
+  /**
+   * Prevents a long group ID from being multiplied in memory. Each entry becomes a separate request
+   * to the coordinator, and each of those contains the group ID.
+   */
   private static void limitRepeatedGroupId(String groupId, int entries) {
     if ((long) groupId.length() * entries > MAX_REPEATED_CHARACTERS) {
       throw new InvalidRequestException(
@@ -123,7 +126,7 @@ final class RequestDeduplicator {
     return partitions.removeIf(it -> !named.add(number.apply(it)));
   }
 
-  /** Kafka refuses two changes of one thing, too, and its clients do not send them. */
+  /** Rejects a request that changes the same topic or broker twice, as Kafka does. */
   private static <T> void requireOnce(Collection<T> changes, Function<T, String> key) {
     Set<String> named = new HashSet<>();
     if (!changes.stream().allMatch(it -> named.add(key.apply(it)))) {
@@ -131,7 +134,10 @@ final class RequestDeduplicator {
     }
   }
 
-  /** The keys are strings, because a hash set can order them when they collide. */
+  /**
+   * Removes all but the first entry for each key. The keys are strings because a hash set stays
+   * fast with comparable keys, even if an attacker makes their hash codes collide.
+   */
   private static <T> void keepFirst(List<T> entries, Function<T, String> key) {
     Set<String> named = new HashSet<>();
     entries.removeIf(it -> !named.add(key.apply(it)));

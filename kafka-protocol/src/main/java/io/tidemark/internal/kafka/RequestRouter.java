@@ -85,7 +85,7 @@ final class RequestRouter {
   private static final ListenerName LISTENER =
       ListenerName.forSecurityProtocol(SecurityProtocol.PLAINTEXT);
 
-  /** Shared by the connections and the fetches. */
+  /** Limits the combined memory of the connections' buffers and of fetches in progress. */
   final ClientMemoryLimiter buffers;
 
   private final ApiHandlers handlers;
@@ -97,8 +97,8 @@ final class RequestRouter {
   private final ApiVersionCollection versions = new ApiVersionCollection();
 
   /**
-   * @param brokerId this node's
-   * @param networkThread runs a task on the thread of the connections
+   * @param brokerId this node's broker ID
+   * @param networkThread runs a task on the thread that serves the connections
    */
   RequestRouter(
       int brokerId,
@@ -138,7 +138,8 @@ final class RequestRouter {
     AdminApis.addTopics(handlers, brokerId, broker, settings);
     AdminApis.addCluster(handlers, brokerId, broker, settings);
     if (settings.security().hasLogin()) {
-      // The connection itself answers them when a login is due.
+      // Kafka's channel answers these requests itself during authentication, so any that reach the
+      // router are out of sequence.
       handlers.add(ApiKeys.SASL_HANDSHAKE, AbstractRequest.class, RequestRouter::refuseLogin);
       handlers.add(ApiKeys.SASL_AUTHENTICATE, AbstractRequest.class, RequestRouter::refuseLogin);
     }
@@ -194,7 +195,8 @@ final class RequestRouter {
   }
 
   private static ApiVersion versionsOf(ApiKeys api) {
-    // Without the first versions, old releases of librdkafka do not compress.
+    // Advertise Produce from version 0, because old releases of librdkafka otherwise disable
+    // compression.
     short oldest = api == ApiKeys.PRODUCE ? 0 : api.oldestVersion();
     return new ApiVersion()
         .setApiKey(api.id)
@@ -299,9 +301,9 @@ final class RequestRouter {
   ApiVersionsResponse versions(short requestVersion) {
     var response =
         new ApiVersionsResponseData().setApiKeys(versions.duplicate()).setFinalizedFeaturesEpoch(0);
-    // With this feature, producers use the protocol of KIP-890.
+    // This feature level makes producers use the newer transaction protocol of KIP-890.
     addFeature(response, "transaction.version", (short) 2);
-    // Consoles derive a release of Kafka from it. This level is that of 4.0.
+    // Admin UIs infer the broker's Kafka release from this feature. Level 25 means Kafka 4.0.
     addFeature(response, "metadata.version", (short) 25);
     return new ApiVersionsResponse(response);
   }

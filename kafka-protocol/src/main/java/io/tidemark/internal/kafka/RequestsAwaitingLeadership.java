@@ -48,7 +48,10 @@ final class RequestsAwaitingLeadership {
     byConnection.values().removeIf(Deque::isEmpty);
   }
 
-  /** Runs the action after the connection's held requests. Returns false if it has none. */
+  /**
+   * Queues the action behind the connection's waiting requests. If no request is waiting, returns
+   * false without running the action.
+   */
   boolean runAfter(String connection, Runnable action) {
     Deque<Request> held = byConnection.get(connection);
     return held != null && held.add(new Request(new ArrayDeque<>(), 0, action));

@@ -33,7 +33,8 @@ final class TlsKeyRotation {
     if (now - checkedAt >= CHECK_NANOS && channels instanceof Reconfigurable tls) {
       checkedAt = now;
       try {
-        // Without new settings, it reads the files again if their time of modification has changed.
+        // Even without new settings, Kafka reloads the files if their modification time has
+        // changed.
         tls.reconfigure(Map.of());
       } catch (RuntimeException e) {
         failed.accept(e.toString());

@@ -24,7 +24,10 @@ public final class TraceHeaders implements TextMapGetter<List<Header>> {
 
   private TraceHeaders() {}
 
-  /** Replaces the trace that a forwarded record already has, unless tracing is off. */
+  /**
+   * Returns a copy of the record whose trace headers refer to the span, replacing any earlier ones.
+   * If tracing is disabled, the span is invalid and the record is returned unchanged.
+   */
   public static <K, V> ProducerRecord<K, V> inject(Span span, ProducerRecord<K, V> record) {
     if (!span.getSpanContext().isValid()) {
       return record;

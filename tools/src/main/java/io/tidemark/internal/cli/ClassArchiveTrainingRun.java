@@ -34,9 +34,13 @@ public final class ClassArchiveTrainingRun {
 
   private ClassArchiveTrainingRun() {}
 
-  /** Takes an empty directory. Ends the JVM with 0 if the record was replicated. */
+  /**
+   * Runs the workload in the empty directory that the first argument names. The JVM exits with code
+   * 0 if the record was replicated.
+   */
   public static void main(String[] args) {
-    // Settings for the real node, as in JDK_JAVA_OPTIONS, could name its directory or its cluster.
+    // Drop settings meant for the real node, as from JDK_JAVA_OPTIONS, so that the training nodes
+    // cannot use its storage directory or join its cluster.
     System.getProperties().keySet().removeIf(name -> SETTING.matcher(name.toString()).lookingAt());
     Main.useOwnLogging();
     int code = 1;
@@ -46,12 +50,14 @@ public final class ClassArchiveTrainingRun {
     } catch (Exception e) {
       EscapingPrinter.err().println("The training run failed: " + e);
     } finally {
-      // An orderly stop would only take time, because the data is not kept.
+      // Skip the graceful shutdown, because the data is not kept.
       Runtime.getRuntime().halt(code);
     }
   }
 
-  /** Returns the address of a client port. */
+  /**
+   * Starts the nodes in the background, and returns the address of the first node's client port.
+   */
   private static String startNodes(Path dir) {
     List<Integer> ports = FreePorts.find(4 * NODES);
     for (int id = 0; id < NODES; id++) {

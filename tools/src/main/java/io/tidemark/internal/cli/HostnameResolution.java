@@ -17,7 +17,9 @@ final class HostnameResolution {
 
   private HostnameResolution() {}
 
-  /** Returns when the name has an address of this host, or at once if it is an address. */
+  /**
+   * Waits until the name resolves to a local address. Returns immediately for a literal IP address.
+   */
   static void await(String host) throws InterruptedException {
     if (host.matches("[0-9.]+|.*:.*") || isLocal(host)) {
       return;

@@ -89,7 +89,7 @@ public final class Main implements Runnable {
   public static int execute(String... args) {
     CommandLine line = new CommandLine(new Main());
     ServiceLoader.load(Subcommand.class).forEach(line::addSubcommand);
-    // IDs and names may begin with @.
+    // IDs and names may begin with @, which picocli would treat as a reference to an argument file.
     line.setExpandAtFiles(false);
     line.setParameterExceptionHandler(Main::usage);
     line.setExecutionExceptionHandler(Main::failed);

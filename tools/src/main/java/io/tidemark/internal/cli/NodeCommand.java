@@ -146,11 +146,12 @@ final class NodeCommand implements Callable<Integer> {
       checkPortIsFree("--http", http);
     }
     if (dir != null && Files.exists(dir.resolve(DirectoryIdentity.META))) {
-      // Now, because an extension may start the node and hide this error behind one of its own.
+      // Validate the directory's identity now. Later, an extension may start the node and hide the
+      // error behind one of its own.
       DirectoryIdentity.read(dir.toAbsolutePath());
     }
     String name = id == null ? "The node" : "Node " + id;
-    // On busy cores, the first line of the log can take a minute.
+    // Show a sign of life, because on a busy host the first log line can take a minute.
     EscapingPrinter.out()
         .printf(
             "%1$tT.%1$tL %2$s starts its actor system%n",
@@ -165,7 +166,10 @@ final class NodeCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** Returns whether the node should join again. */
+  /**
+   * Runs one actor system until it terminates, and returns whether the node should rejoin with a
+   * new one.
+   */
   private boolean runOnce(Config settings) throws InterruptedException, ExecutionException {
     ActorSystem<Void> system =
         ActorSystem.create(Behaviors.empty(), ProcessCluster.SYSTEM, settings);
@@ -189,7 +193,7 @@ final class NodeCommand implements Callable<Integer> {
                 fatalError.set(failure.message());
                 system.terminate();
               });
-      // Also without a port of its own, a node reports to the dashboards of the others.
+      // Even a node without a management port must report to the other nodes' dashboards.
       NodeReporter.get(system);
       if (http != 0) {
         NodeManagementServer.open(system);
@@ -198,7 +202,7 @@ final class NodeCommand implements Callable<Integer> {
       // Startup also throws if the node was downed, failed or asked to rejoin meanwhile. Those
       // cases are handled below.
       if (!wasDowned(system) && !mustRejoin.get() && fatalError.get() == null) {
-        // The error is one line; the actors' logs during shutdown would bury it.
+        // Stop logging, so that the actors' shutdown messages do not bury the one-line error.
         ((LoggerContext) LoggerFactory.getILoggerFactory()).stop();
         system.terminate();
         terminated.get();
@@ -219,7 +223,10 @@ final class NodeCommand implements Callable<Integer> {
         .isPresent();
   }
 
-  /** Akka warns of each node that stops at the same time, which is no reason for alarm. */
+  /**
+   * Suppresses Akka's warnings during shutdown, because it would warn about every other node that
+   * is stopping at the same time.
+   */
   private static void warnUntilShutdown(ActorSystem<Void> system) {
     Logger akka = ((LoggerContext) LoggerFactory.getILoggerFactory()).getLogger("akka");
     Level originalLevel = akka.getLevel();
@@ -286,7 +293,8 @@ final class NodeCommand implements Callable<Integer> {
               .withFallback(configFile())
               .withFallback(defaults)
               .withFallback(ConfigFactory.defaultApplication());
-      // Resolved last, so that defaults follow the settings that they refer to.
+      // Resolve only after merging, so that substitutions in the defaults see the overridden
+      // values.
       Config resolved = ConfigFactory.load(all);
       Tidemark.checkSettings(resolved);
       return resolved;

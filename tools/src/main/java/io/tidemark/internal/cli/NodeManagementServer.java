@@ -28,7 +28,7 @@ public final class NodeManagementServer implements ManagementRouteProvider {
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private final Executor blocking;
 
-  /** For Akka Management. */
+  /** The constructor that Akka Management calls by reflection. */
   public NodeManagementServer(ExtendedActorSystem classic) {
     ActorSystem<Void> system = Adapter.toTyped(classic);
     blocking =

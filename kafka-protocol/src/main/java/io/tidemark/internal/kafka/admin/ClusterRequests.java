@@ -113,7 +113,8 @@ public final class ClusterRequests {
   }
 
   /**
-   * @param isDetailed whether the response has directories and addresses (KIP-853)
+   * @param isDetailed whether the response version includes directory IDs and the voters' addresses
+   *     (KIP-853)
    */
   private DescribeQuorumResponseData describe(QuorumDescription quorum, boolean isDetailed) {
     long now = System.currentTimeMillis();
@@ -155,7 +156,10 @@ public final class ClusterRequests {
     return node;
   }
 
-  /** The voter's directory and address come from its registration as a broker. */
+  /**
+   * Adds a voter by its ID. The directory ID and listeners in the request are ignored, because the
+   * controller takes them from the node's broker registration.
+   */
   public CompletableFuture<AbstractResponse> addVoter(AddRaftVoterRequest request, Caller caller) {
     return changeVoters(request.data().clusterId(), new AddVoter(request.data().voterId()), caller)
         .thenApply(

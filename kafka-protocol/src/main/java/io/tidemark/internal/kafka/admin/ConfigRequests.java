@@ -113,7 +113,7 @@ public final class ConfigRequests {
     return result;
   }
 
-  /** Changes single settings (KIP-339). */
+  /** Handles IncrementalAlterConfigs, which changes only the settings that it names (KIP-339). */
   public CompletableFuture<AbstractResponse> alter(
       IncrementalAlterConfigsRequest request, Caller caller) {
     var response = new IncrementalAlterConfigsResponseData();
@@ -185,7 +185,10 @@ public final class ConfigRequests {
     return String.join(",", items);
   }
 
-  /** Replaces all settings, for clients before 2.3. */
+  /**
+   * Handles AlterConfigs, which clients before Kafka 2.3 use. It also resets all settings of the
+   * resource that the request does not name.
+   */
   public CompletableFuture<AbstractResponse> replace(AlterConfigsRequest request, Caller caller) {
     var response = new AlterConfigsResponseData();
     SequentialRequests steps = new SequentialRequests();

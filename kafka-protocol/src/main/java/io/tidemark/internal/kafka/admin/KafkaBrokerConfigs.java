@@ -71,9 +71,9 @@ final class KafkaBrokerConfigs {
   }
 
   /**
-   * The settings that were changed at run time.
+   * Describes the broker settings that were changed at run time.
    *
-   * @param broker its id; empty for the defaults of all brokers
+   * @param broker the broker's ID, or empty for the defaults of all brokers
    */
   static List<DescribeConfigsResourceResult> describeChanged(String broker, RuntimeSettings all) {
     Map<String, DescribeConfigsResourceResult> entries = new TreeMap<>();

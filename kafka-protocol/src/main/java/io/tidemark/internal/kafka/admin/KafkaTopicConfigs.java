@@ -31,13 +31,13 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
  * called {@code tidemark.without.effect}.
  */
 final class KafkaTopicConfigs {
-  /** Not a setting, but a notice that lists the topic's own settings that change nothing. */
+  /** The name of the read-only entry that lists which of a topic's settings Tidemark ignores. */
   private static final String WITHOUT_EFFECT = "tidemark.without.effect";
 
   private static final String UNLIMITED = "unlimited";
   private static final Pattern REPLICA = Pattern.compile("\\*|\\d+:\\d+|");
 
-  /** All other settings keep their names. */
+  /** Maps Kafka's setting names to Tidemark's. Settings that are not listed have the same name. */
   private static final Map<String, String> NAMES =
       Map.of(
           "cleanup.policy", TopicConfig.CLEANUP_POLICY,
@@ -51,7 +51,8 @@ final class KafkaTopicConfigs {
           "unclean.leader.election.enable", TopicConfig.UNCLEAN_LEADER_ELECTION);
 
   /**
-   * @param range null for any value of the type
+   * @param usual the default value
+   * @param range validates a value, or is null if every value of the type is allowed
    */
   private record Definition(ConfigDef.Type type, Object usual, Validator range) {}
 
@@ -129,7 +130,10 @@ final class KafkaTopicConfigs {
     }
   }
 
-  /** Tidemark's name. An unknown one stays as it is, for the controller to reject. */
+  /**
+   * Returns Tidemark's name for a Kafka setting. An unknown name is returned unchanged, so that the
+   * controller rejects it.
+   */
   static String nameOf(String kafkaName) {
     return NAMES.getOrDefault(kafkaName, kafkaName);
   }
@@ -144,9 +148,10 @@ final class KafkaTopicConfigs {
   }
 
   /**
-   * Adds one of Kafka's settings to Tidemark's. A null value means the default.
+   * Validates a Kafka setting, and adds it to {@code configs} with Tidemark's name and unit. A null
+   * value adds nothing, so the default applies.
    *
-   * @throws ConfigException when Kafka would reject the value
+   * @throws ConfigException if Kafka would reject the value
    */
   static void put(String name, String value, Map<String, String> configs) {
     if (value == null || name.equals(WITHOUT_EFFECT)) {
@@ -173,7 +178,8 @@ final class KafkaTopicConfigs {
       case "retention.ms" -> value.equals("-1") ? UNLIMITED : value + " ms";
       case "message.timestamp.after.max.ms", "message.timestamp.before.max.ms" ->
           Long.parseLong(value) == Long.MAX_VALUE ? UNLIMITED : value + " ms";
-      // The node's throttle applies to all replicas, whichever are listed.
+      // A list that is too long to store can be replaced by a wildcard, because the node's throttle
+      // ignores which replicas are listed.
       case "follower.replication.throttled.replicas", "leader.replication.throttled.replicas" ->
           value.length() > TopicConfig.MAX_VALUE_LENGTH ? "*" : value;
       default -> value;
@@ -209,7 +215,7 @@ final class KafkaTopicConfigs {
             .sorted()
             .toList();
     if (!ignored.isEmpty()) {
-      // As a default, so that tools do not copy it or try to remove it.
+      // The entry is marked as a default, so that tools do not copy it or try to remove it.
       all.add(
           entry(
                   WITHOUT_EFFECT,

@@ -28,7 +28,7 @@ import org.apache.kafka.common.requests.DescribeLogDirsResponse;
  * storage directory.
  */
 public final class LogDirRequests {
-  /** In bytes. */
+  /** The disk's total and usable space in bytes. */
   private record Space(long total, long usable) {
     static final Space UNKNOWN = new Space(-1, -1);
   }

@@ -43,7 +43,10 @@ import org.apache.kafka.common.requests.DescribeClientQuotasResponse;
 public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
   private static final String QUOTAS = "tidemark.security.quotas";
 
-  /** Kafka has no quota of requests per second. */
+  /**
+   * Maps Tidemark's quota settings to Kafka's names. The limit on requests per second is omitted,
+   * because Kafka has no equivalent.
+   */
   private static final Map<String, String> RATES =
       Map.of("bytes-in", ClientQuotas.BYTES_IN, "bytes-out", ClientQuotas.BYTES_OUT);
 
@@ -83,7 +86,7 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
   }
 
   /**
-   * @param user empty for all users without quotas of their own
+   * @param user the user's name, or empty for the default quota
    */
   private static EntryData entry(String user, Map<String, Double> rates) {
     var entry = new EntryData();

@@ -93,7 +93,10 @@ public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) 
     private final List<String> reset = new ArrayList<>();
     private ApiError error = ApiError.NONE;
 
-    /** Returns null, and notes the error, for an unknown or a repeated mechanism. */
+    /**
+     * Returns the SCRAM mechanism with this type code. If it is unknown, or the request already
+     * changes it for this user, records an error and returns null.
+     */
     ScramMechanism mechanismOf(byte type) {
       for (ScramMechanism mechanism : ScramMechanism.values()) {
         if (mechanism.type() == type
@@ -141,7 +144,10 @@ public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) 
     }
   }
 
-  /** Keeps only the keys that verify a login. They are not enough to log in. */
+  /**
+   * Derives the keys with which the server verifies a login. The salted password is not stored,
+   * because anyone who read it could log in.
+   */
   private static ScramCredential credentialOf(
       ScramMechanism mechanism, ScramCredentialUpsertion asked) {
     try {

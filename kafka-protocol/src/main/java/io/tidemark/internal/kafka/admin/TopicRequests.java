@@ -139,7 +139,10 @@ public final class TopicRequests {
         : topic.assignments().find(0).brokerIds().size();
   }
 
-  /** The topic as it would be, with this node's defaults. */
+  /**
+   * Predicts the requested topic's metadata from this node's defaults, for a topic that is not in
+   * the local metadata.
+   */
   private TopicImage validated(CreatableTopic asked) {
     return new TopicImage(
             asked.name(),
@@ -161,7 +164,7 @@ public final class TopicRequests {
             .setErrorCode(error.error().code())
             .setErrorMessage(error.message());
     if (error.is(Errors.TOPIC_ALREADY_EXISTS)) {
-      // Scripts look for Kafka's text.
+      // Use Kafka's exact wording, because scripts search for it.
       return result.setErrorMessage("Topic '%s' already exists.".formatted(name));
     }
     if (error.isFailure()) {

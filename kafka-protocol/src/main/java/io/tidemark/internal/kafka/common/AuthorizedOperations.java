@@ -52,7 +52,7 @@ public final class AuthorizedOperations {
         ALTER_CONFIGS);
   }
 
-  /** None for a client that may not describe the cluster. */
+  /** Returns the allowed cluster operations, or 0 if the caller may not describe the cluster. */
   public static int ofCluster(BrokerApi broker, Caller caller) {
     return broker.allows(caller, RequiredPermission.cluster(DESCRIBE))
         ? bits(
@@ -76,7 +76,8 @@ public final class AuthorizedOperations {
       Operation... possible) {
     int bits = 0;
     for (Operation operation : possible) {
-      // At this port, CLUSTER_ACTION would only allow to abort transactions. ALTER does that here.
+      // A client could use CLUSTER_ACTION only to abort transactions, for which Tidemark requires
+      // ALTER instead.
       if (broker.allows(caller, access.apply(operation == CLUSTER_ACTION ? ALTER : operation))) {
         bits |= 1 << AclOperation.valueOf(operation.name()).code();
       }

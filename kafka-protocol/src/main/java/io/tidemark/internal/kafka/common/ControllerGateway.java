@@ -55,7 +55,9 @@ public final class ControllerGateway {
     return result;
   }
 
-  /** Changes settings of brokers or users, and waits a moment until this broker has them. */
+  /**
+   * Changes settings of brokers or users, and waits briefly until the local metadata shows them.
+   */
   public CompletableFuture<ApiError> alter(Caller caller, ControllerRequest.AlterSettings change) {
     return ask(
         caller,
@@ -63,7 +65,10 @@ public final class ControllerGateway {
         image -> shows(image.settings().of(change.owner()), change.set(), change.reset()));
   }
 
-  /** Returns whether these settings are the result of a change. */
+  /**
+   * Returns whether the settings reflect a change: they contain every entry of {@code set}, and no
+   * key of {@code reset} that was not set again.
+   */
   public static boolean shows(
       Map<String, String> settings, Map<String, String> set, List<String> reset) {
     return settings.entrySet().containsAll(set.entrySet())

@@ -34,7 +34,7 @@ public final class GroupCoordinatorGateway {
 
   public void ask(
       Caller caller, GroupRequest request, Duration timeout, Consumer<GroupResponse> answer) {
-    // The answer cancels this timer, which would hold the request's memory.
+    // Completing this future cancels its timeout, which would otherwise keep the request in memory.
     CompletableFuture<GroupResponse> firstResponse = new CompletableFuture<>();
     firstResponse
         .thenAccept(answer)
@@ -57,7 +57,10 @@ public final class GroupCoordinatorGateway {
     return answer;
   }
 
-  /** A busy coordinator shows as a loading one, because all of Kafka's clients retry then. */
+  /**
+   * Returns the response's Kafka error code. A timeout is reported as a coordinator that is still
+   * loading, because all Kafka clients retry after that error.
+   */
   public static short codeOf(GroupResponse response) {
     return KafkaErrors.codeOf(
         response.error() == ErrorCode.REQUEST_TIMED_OUT

@@ -60,7 +60,10 @@ public record KafkaSecurity(
     return keystore.isEmpty() ? SecurityProtocol.SASL_PLAINTEXT : SecurityProtocol.SASL_SSL;
   }
 
-  /** PLAIN sends the password itself, so it needs TLS. */
+  /**
+   * Returns the SASL mechanisms for password logins. PLAIN is offered only with TLS, because it
+   * sends the password in clear text.
+   */
   private List<String> mechanisms() {
     return keystore.isEmpty()
         ? List.copyOf(ScramMechanism.mechanismNames())
@@ -71,9 +74,9 @@ public record KafkaSecurity(
   }
 
   /**
-   * @param versions what clients may ask for before they have authenticated
-   * @param metadata has the users that were added at run time
-   * @throws org.apache.kafka.common.KafkaException when a file cannot be read
+   * @param versions answers ApiVersions requests, which clients may send before they authenticate
+   * @param metadata supplies the credentials of users who were added at run time
+   * @throws org.apache.kafka.common.KafkaException if a file cannot be read
    */
   public ChannelBuilder channels(
       Function<Short, ApiVersionsResponse> versions, Supplier<MetadataImage> metadata) {
@@ -96,7 +99,8 @@ public record KafkaSecurity(
       config.put(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG, keystore);
       config.put(SslConfigs.SSL_KEYSTORE_TYPE_CONFIG, typeOf(keystore));
       putPassword(config, SslConfigs.SSL_KEYSTORE_PASSWORD_CONFIG, keystorePassword);
-      // A rotated certificate may have other names, as it may after a restart.
+      // Accept a rotated certificate with a different subject or alternative names, as a restart
+      // would.
       config.put(BrokerSecurityConfigs.SSL_ALLOW_DN_CHANGES_CONFIG, true);
       config.put(BrokerSecurityConfigs.SSL_ALLOW_SAN_CHANGES_CONFIG, true);
     }
@@ -154,7 +158,7 @@ public record KafkaSecurity(
     return login.append(';').toString();
   }
 
-  /** Without passwords. */
+  /** Omits the passwords, so that they cannot end up in a log. */
   @Override
   public String toString() {
     return protocol() + " with users " + users.keySet();

@@ -47,7 +47,7 @@ public record KafkaSettings(
   private static final Pattern USER = Pattern.compile("([\\w-]+):(.+)");
 
   /**
-   * @throws IllegalArgumentException naming path, value and what is allowed
+   * @throws IllegalArgumentException if a setting is invalid
    */
   public static KafkaSettings from(Config config) {
     SettingsReader read = new SettingsReader(config);
@@ -126,7 +126,7 @@ public record KafkaSettings(
   }
 
   private void check(SettingsReader read, boolean allowInsecure) {
-    // A name that only clients can resolve is fine.
+    // An unresolvable advertised host is accepted, because only clients need to resolve it.
     InetAddress advertised = new InetSocketAddress(advertisedHost, port).getAddress();
     if (advertised != null && advertised.isAnyLocalAddress()) {
       read.fail(
@@ -146,7 +146,10 @@ public record KafkaSettings(
     }
   }
 
-  /** This port must not undo the security of the node's other ports. */
+  /**
+   * Rejects a listener through which clients could bypass the authentication or TLS of the node's
+   * other ports.
+   */
   private void checkAgainst(SecuritySettings node, SettingsReader read) {
     if ((node.tls() || !node.secret().isEmpty()) && !security.authenticates()) {
       read.fail(
@@ -172,7 +175,7 @@ public record KafkaSettings(
     return advertisedHost + ":" + port;
   }
 
-  /** Without the node's settings, which may contain passwords. */
+  /** Omits the node's configuration, which may contain passwords. */
   @Override
   public String toString() {
     return "Kafka's port " + advertisedAddress();

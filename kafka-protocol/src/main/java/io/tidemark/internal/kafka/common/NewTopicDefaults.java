@@ -14,7 +14,7 @@ import java.util.Map;
 public record NewTopicDefaults(
     boolean automatic, int partitions, int replicationFactor, Map<String, String> configs) {
 
-  /** The replication factor, but at most the number of brokers. */
+  /** Returns the default replication factor, capped at the number of active brokers. */
   public int replicas(MetadataImage image) {
     return Math.min(replicationFactor, Math.max(1, image.activeBrokers().size()));
   }

@@ -48,10 +48,13 @@ record OAuthSettings(String jwksUrl, String issuer, String audience) {
   }
 
   /**
-   * @param prefix of the settings of this mechanism
+   * Adds the settings with which Kafka's channel validates tokens.
+   *
+   * @param prefix the listener's prefix for settings of the OAUTHBEARER mechanism
    */
   void configure(String prefix, Map<String, Object> config) {
-    // The build renames this property with Kafka's classes, so the application's clients ignore it.
+    // Kafka loads keys only from URLs that this system property allows. Shading renames the
+    // property, so setting it does not affect the application's own Kafka clients.
     System.getProperties()
         .merge(
             BrokerSecurityConfigs.ALLOWED_SASL_OAUTHBEARER_URLS_CONFIG,
@@ -60,11 +63,12 @@ record OAuthSettings(String jwksUrl, String issuer, String audience) {
     config.put(
         prefix + SaslConfigs.SASL_JAAS_CONFIG,
         OAuthBearerLoginModule.class.getName() + " required;");
-    // Kafka's default handler accepts tokens without a signature.
+    // Replace Kafka's default handler, which accepts unsigned tokens.
     config.put(
         prefix + BrokerSecurityConfigs.SASL_SERVER_CALLBACK_HANDLER_CLASS_CONFIG,
         OAuthBearerValidatorCallbackHandler.class);
-    // A connection ends with its token, unless the client logs in again (KIP-368).
+    // Without this setting, a connection would stay usable after its token expired. With it, the
+    // client must re-authenticate in time (KIP-368).
     config.put(
         prefix + BrokerSecurityConfigs.CONNECTIONS_MAX_REAUTH_MS_CONFIG, TimeUnit.DAYS.toMillis(1));
     config.put(SaslConfigs.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL, jwksUrl);

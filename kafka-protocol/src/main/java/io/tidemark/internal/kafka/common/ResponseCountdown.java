@@ -12,7 +12,7 @@ public final class ResponseCountdown {
   private final Runnable onAllAnswered;
 
   /**
-   * @param answers how many are expected; at 0 it runs at once
+   * @param answers the number of responses to wait for. If it is 0, the callback runs immediately
    */
   public ResponseCountdown(int answers, Runnable onAllAnswered) {
     // The constructor counts down once itself, so that zero responses need no special case.

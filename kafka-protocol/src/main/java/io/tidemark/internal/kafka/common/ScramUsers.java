@@ -46,7 +46,7 @@ final class ScramUsers extends CredentialCache {
   }
 
   @Override
-  @SuppressWarnings("unchecked") // Kafka asks for SCRAM's mechanisms only with SCRAM's class.
+  @SuppressWarnings("unchecked") // Kafka always passes ScramCredential here.
   public <C> Cache<C> cache(String mechanism, Class<C> type) {
     return (Cache<C>) byMechanism.get(mechanism);
   }

@@ -31,7 +31,7 @@ public final class SequentialRequests {
    * Starts steps until one has to wait. Completed steps are handled in a loop, because recursion
    * could overflow the stack.
    */
-  @SuppressWarnings("FutureReturnValueIgnored") // Each failure ends in all.
+  @SuppressWarnings("FutureReturnValueIgnored") // Every failure completes the future "all".
   private void advance() {
     try {
       while (!steps.isEmpty()) {

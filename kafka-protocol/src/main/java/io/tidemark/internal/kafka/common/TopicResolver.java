@@ -29,9 +29,9 @@ public final class TopicResolver {
   }
 
   /**
-   * @param name null or empty in versions that have ids
-   * @param id null in requests that have none
-   * @return null when there is no such topic
+   * @param name the topic's name, which is null or empty if the request uses topic IDs
+   * @param id the topic's ID, or null if the request has no topic IDs
+   * @return the topic, or null if it does not exist
    */
   public TopicImage find(String name, Uuid id) {
     return id != null && (name == null || name.isEmpty())
@@ -49,7 +49,10 @@ public final class TopicResolver {
         : new PartitionId(topic.id(), partition);
   }
 
-  /** The error for a partition that does not exist. */
+  /**
+   * Returns the error for an unknown partition, which depends on whether the request identified the
+   * topic by name or by ID.
+   */
   public static Errors unknown(String name) {
     return name == null || name.isEmpty()
         ? Errors.UNKNOWN_TOPIC_ID
@@ -74,7 +77,10 @@ public final class TopicResolver {
     return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
   }
 
-  /** Those of these brokers to which clients can connect, each once. */
+  /**
+   * Returns the given brokers that are registered, are not fenced and have a Kafka listener,
+   * without duplicates.
+   */
   public static List<RegisteredBroker> reachable(MetadataImage image, Stream<Integer> ids) {
     return ids.distinct()
         .map(image.brokers()::get)
@@ -82,7 +88,7 @@ public final class TopicResolver {
         .toList();
   }
 
-  /** Null for none. */
+  /** Returns the broker's rack, or null if it has none. */
   public static String rackOf(RegisteredBroker broker) {
     return broker.rack().isEmpty() ? null : broker.rack();
   }

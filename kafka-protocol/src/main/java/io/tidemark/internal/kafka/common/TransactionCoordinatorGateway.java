@@ -50,7 +50,8 @@ public final class TransactionCoordinatorGateway {
   }
 
   /**
-   * The error for records or offsets that a transaction cannot take.
+   * Returns the Kafka error code for a write of records or offsets, replacing transaction errors
+   * that the client would not understand.
    *
    * @param knowsAbortable whether the request's version has TRANSACTION_ABORTABLE (KIP-890)
    */

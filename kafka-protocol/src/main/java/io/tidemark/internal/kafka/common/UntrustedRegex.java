@@ -20,13 +20,16 @@ public final class UntrustedRegex {
   private static final Pattern REPETITION = Pattern.compile("\\{([0-9]{1,9})(?:,([0-9]{0,9}))?}");
   private static final Pattern IGNORES_CASE = Pattern.compile("\\(\\?[a-zA-Z-]*i");
 
-  /** RE2 looks up the other case of each character in a range, and never ends for some of them. */
+  /**
+   * Finds syntax that can denote non-ASCII characters. In a case-insensitive expression, RE2 looks
+   * up the other case of each character in a range, and loops forever on some of these.
+   */
   private static final Pattern BEYOND_ASCII = Pattern.compile("[^\\x00-\\x7f]|\\\\[pPx]");
 
   private UntrustedRegex() {}
 
   /**
-   * @throws InvalidRegularExpression when it is invalid or too large
+   * @throws InvalidRegularExpression if the expression is invalid or too expensive to compile
    */
   public static Predicate<String> compile(String expression) {
     if (expression.length() > MAX_LENGTH || expandedLength(expression) > MAX_EXPANDED_LENGTH) {
@@ -45,7 +48,10 @@ public final class UntrustedRegex {
     }
   }
 
-  /** An upper bound: a repeated group counts as if it began with the expression. */
+  /**
+   * Estimates the expression's length with all counted repetitions written out. To get an upper
+   * bound without parsing, a repeated group is assumed to include everything before it.
+   */
   private static double expandedLength(String expression) {
     double length = 0;
     int end = 0;
@@ -53,7 +59,8 @@ public final class UntrustedRegex {
       String most = counts.group(2);
       int times = Integer.parseInt(most == null || most.isEmpty() ? counts.group(1) : most);
       length += counts.start() - end;
-      // After an empty quotation, \Q\E, it repeats what came before.
+      // A repetition after an empty quotation, \Q\E, applies to whatever precedes the quotation,
+      // which may be a group.
       boolean repeatsGroup =
           counts.start() > 0 && ")E".indexOf(expression.charAt(counts.start() - 1)) >= 0;
       length = repeatsGroup ? length * Math.max(1, times) : length + times;

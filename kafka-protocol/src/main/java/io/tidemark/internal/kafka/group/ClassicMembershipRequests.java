@@ -51,7 +51,10 @@ import org.apache.kafka.common.requests.SyncGroupResponse;
  * the group coordinator on this node, and keeps no state of its own.
  */
 public final class ClassicMembershipRequests {
-  /** A member that has waited so long for the others is asked to send its request again. */
+  /**
+   * How long a JoinGroup or SyncGroup request may wait for the other members before the client is
+   * told to retry.
+   */
   private static final Duration REBALANCE_TIMEOUT = Duration.ofMinutes(30);
 
   private final GroupCoordinatorGateway groups;
@@ -88,7 +91,7 @@ public final class ClassicMembershipRequests {
             client.id(),
             client.caller().host(),
             data.sessionTimeoutMs(),
-            // The first version has only the session timeout.
+            // Version 0 of JoinGroup has no rebalance timeout.
             data.rebalanceTimeoutMs() < 0 ? data.sessionTimeoutMs() : data.rebalanceTimeoutMs(),
             data.protocols().stream()
                 .map(
@@ -150,7 +153,10 @@ public final class ClassicMembershipRequests {
         });
   }
 
-  /** Clients do not expect a loading coordinator in these answers, so Kafka replaces the error. */
+  /**
+   * Returns the error code, with {@code instead} in place of COORDINATOR_LOAD_IN_PROGRESS. Kafka
+   * does the same, because clients do not expect that error from SyncGroup or Heartbeat.
+   */
   private static short whileLoading(GroupResponse result, Errors instead) {
     short code = GroupCoordinatorGateway.codeOf(result);
     return code == Errors.COORDINATOR_LOAD_IN_PROGRESS.code() ? instead.code() : code;

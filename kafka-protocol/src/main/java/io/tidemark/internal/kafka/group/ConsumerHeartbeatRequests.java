@@ -42,7 +42,10 @@ public final class ConsumerHeartbeatRequests {
   /** In this protocol the broker chooses the session timeout. This is Kafka's default. */
   private static final int SESSION_TIMEOUT_MS = 45_000;
 
-  /** As for native members. A member learns of a new assignment only by its heartbeat. */
+  /**
+   * The same interval as for Tidemark's own consumers. It is short because a member learns of a new
+   * assignment only from a heartbeat response.
+   */
   private static final int HEARTBEAT_INTERVAL_MS = 1_000;
 
   /** A shorter heartbeat interval, used while partitions move between members. */
@@ -64,11 +67,11 @@ public final class ConsumerHeartbeatRequests {
     ConsumerGroupHeartbeatRequestData data = request.data();
     if (data.subscribedTopicRegex() != null
         && broker.allows(caller, RequiredPermission.group(Operation.READ, data.groupId()))) {
-      UntrustedRegex.compile(data.subscribedTopicRegex()); // throws for an invalid one
+      UntrustedRegex.compile(data.subscribedTopicRegex()); // Throws if the pattern is invalid.
     }
     var member =
         new ConsumerMembership(
-            // In the first version, the broker chooses the ID.
+            // In version 0, the broker generates the member ID.
             data.memberId().isEmpty() ? UUID.randomUUID().toString() : data.memberId(),
             Objects.requireNonNullElse(data.instanceId(), ""),
             client.id(),
@@ -99,7 +102,10 @@ public final class ConsumerHeartbeatRequests {
     return owned;
   }
 
-  /** Matches the member's regular expression first, if the metadata has changed since. */
+  /**
+   * Sends the heartbeat response. If the metadata has changed since the member's subscription
+   * pattern was last matched, it first sends the matching topics to the coordinator.
+   */
   private void answered(
       ConsumerHeartbeat heartbeat,
       GroupResponse result,

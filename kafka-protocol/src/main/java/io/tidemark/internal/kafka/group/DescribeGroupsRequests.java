@@ -53,10 +53,10 @@ import org.apache.kafka.common.requests.DescribeGroupsResponse;
  * DescribeGroups.
  */
 public final class DescribeGroupsRequests {
-  /** Before this version, an unknown group is no error (KIP-1043). */
+  /** The first DescribeGroups version that reports an unknown group as an error (KIP-1043). */
   private static final int NOT_FOUND_VERSION = 6;
 
-  /** Kafka's numbers for the kinds of members (KIP-1099). */
+  /** This and the next two constants are Kafka's member type codes (KIP-1099). */
   private static final byte NATIVE = -1;
 
   private static final byte CLASSIC = 0;
@@ -70,7 +70,12 @@ public final class DescribeGroupsRequests {
     this.groups = new GroupCoordinatorGateway(broker);
   }
 
-  /** The state as Kafka names it for a group of this type. */
+  /**
+   * Returns Kafka's name for the group's state.
+   *
+   * @param consumerEpoch positive for the names of the consumer protocol (KIP-848), or 0 for the
+   *     classic names
+   */
   static String nameOf(GroupState state, int consumerEpoch) {
     boolean isRebalancing = state != GroupState.STABLE && state != GroupState.EMPTY;
     return consumerEpoch > 0 && isRebalancing
@@ -170,7 +175,7 @@ public final class DescribeGroupsRequests {
       return described.setErrorCode(GroupCoordinatorGateway.codeOf(response));
     }
     if (group.consumerEpoch() == 0) {
-      // The client then asks for the classic form.
+      // This error makes the client fall back to DescribeGroups.
       return described
           .setErrorCode(Errors.GROUP_ID_NOT_FOUND.code())
           .setErrorMessage("the group has no members with group.protocol=consumer");

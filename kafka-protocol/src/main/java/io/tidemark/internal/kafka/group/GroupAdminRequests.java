@@ -57,7 +57,7 @@ public final class GroupAdminRequests {
     this.groups = new GroupCoordinatorGateway(broker);
   }
 
-  /** Lists the groups of this broker's coordinators; clients ask each broker. */
+  /** Lists only the groups that this broker coordinates, because clients ask every broker. */
   public CompletableFuture<AbstractResponse> list(ListGroupsRequest request, Caller caller) {
     var response = new ListGroupsResponseData();
     boolean seesAll = broker.allows(caller, RequiredPermission.cluster(Operation.DESCRIBE));

@@ -47,7 +47,7 @@ public final class GroupOffsetRequests {
   /** As in Kafka's {@code offset.metadata.max.bytes}. */
   static final int MAX_METADATA_LENGTH = 4_096;
 
-  /** From this version on, a commit has the errors of KIP-848. */
+  /** The first OffsetCommit version that supports the member epoch errors of KIP-848. */
   private static final int MEMBER_EPOCH_VERSION = 9;
 
   private final BrokerApi broker;
@@ -91,7 +91,8 @@ public final class GroupOffsetRequests {
       answer.accept(new OffsetCommitResponse(response));
       return;
     }
-    // Exactly one request, so that the commits of a connection keep their order.
+    // Send all offsets in a single request, so that a later commit on the same connection cannot
+    // overtake some of them.
     groups.ask(
         caller,
         CommitOffsets.ofKafka(
@@ -169,7 +170,10 @@ public final class GroupOffsetRequests {
     }
   }
 
-  /** The client asks again for offsets that an open transaction may still change (KIP-447). */
+  /**
+   * Replaces each offset that an open transaction may still change with an error, which makes the
+   * client retry (KIP-447).
+   */
   private void markUnstable(Set<PartitionId> unstable, OffsetFetchResponseGroup response) {
     TopicResolver known = new TopicResolver(broker.image());
     for (OffsetFetchResponseTopics topic : response.topics()) {

@@ -35,7 +35,7 @@ public final class TxnOffsetCommitRequests {
   /** From this version on, the broker adds the group's partition to the transaction (KIP-890). */
   private static final int BROKER_ADDS_VERSION = 5;
 
-  /** From this version on, a commit has the errors of KIP-848. */
+  /** The first TxnOffsetCommit version that supports the member epoch errors of KIP-848. */
   private static final int MEMBER_EPOCH_VERSION = 6;
 
   private final BrokerApi broker;

@@ -45,7 +45,10 @@ final class FetchOperation {
 
   private static final int MAX_WAIT_MS = 30_000;
 
-  /** kafka-python 2.0 uses this version, and crashes at batches that have no record at all. */
+  /**
+   * Clients up to this Fetch version must not receive only empty batches, because kafka-python 2.0,
+   * which uses this version, crashes on them.
+   */
   private static final int NEEDS_RECORDS_VERSION = 4;
 
   private final BrokerApi broker;
@@ -89,7 +92,8 @@ final class FetchOperation {
   }
 
   /**
-   * @param failed whether the response has an error already, which is sent at once
+   * @param failed whether a partition already has an error, in which case the fetch does not wait
+   *     for more records
    */
   void run(boolean failed, Runnable answer) {
     done =
@@ -100,7 +104,7 @@ final class FetchOperation {
     fitIntoMemory();
     mustRespondNow = failed;
     if (fetches.size() == 1 && !failed) {
-      // The usual case: the replica itself waits.
+      // With a single partition, the replica can wait for the minimum number of bytes itself.
       next = 1;
       then(() -> read(fetches.get(0), leftMs(), request.minBytes(), done));
     } else {
@@ -227,7 +231,8 @@ final class FetchOperation {
           if (fetchedBytes > 0
               && fetchedBytes + fetched.sizeInBytes() > maxBytes
               && maxBytes < request.maxBytes()) {
-            // Each further partition would be read in vain.
+            // The node's own size limit is reached. Stop here, instead of reading further
+            // partitions only to discard their records.
             maxBytes = fetchedBytes;
           }
           fetchedBytes += taken.sizeInBytes();
@@ -237,7 +242,10 @@ final class FetchOperation {
         });
   }
 
-  /** Returns {@code from} unless compaction has removed all records of the answer's batches. */
+  /**
+   * Returns the offset after the fetched batches if compaction has emptied them all, and otherwise
+   * {@code from}.
+   */
   private static long afterEmptyBatches(FetchResponse fetched, long from) {
     List<RecordBatch> batches = RecordBatches.list(fetched.records());
     return batches.isEmpty() || batches.stream().anyMatch(it -> it.recordCount() > 0)
@@ -253,7 +261,10 @@ final class FetchOperation {
     return request.minBytes() > 1 && fetches.size() > 1;
   }
 
-  /** Returns whether the limits have cut this answer short, so that a wait would add nothing. */
+  /**
+   * Returns whether a size limit has cut the partition's records short, so that waiting for new
+   * records would add nothing.
+   */
   private boolean hasMore(FetchResponse fetched) {
     if (!mustSeeBatches() || !fetched.records().hasRemaining()) {
       return false;

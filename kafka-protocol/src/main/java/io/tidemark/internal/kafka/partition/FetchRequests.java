@@ -75,7 +75,10 @@ public final class FetchRequests {
     new FetchOperation(broker, caller, request, fetches, memory).run(failed, done);
   }
 
-  /** The addresses of the leaders that the errors name (KIP-951). */
+  /**
+   * Adds the addresses of the current leaders that the partition errors name, so that the client
+   * can switch to them without a Metadata request (KIP-951).
+   */
   private void addLeaders(FetchResponseData response) {
     var ids =
         response.responses().stream()

@@ -26,7 +26,7 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
  * combines the results.
  */
 public final class ListOffsetsRequests {
-  /** From this one on, clients learn the leader epoch of an offset (KIP-320). */
+  /** The first ListOffsets version whose response includes the offset's leader epoch (KIP-320). */
   private static final int EPOCH_VERSION = 4;
 
   private final BrokerApi broker;

@@ -24,7 +24,8 @@ record MaxTimestampSearch(
   }
 
   /**
-   * @param limit no record has a later timestamp
+   * @param best the result with the highest timestamp so far
+   * @param limit an upper bound on the timestamps in the partition
    */
   private void search(ListOffsetsResponse best, long limit) {
     if (best.offset() < 0 || best.timestamp() >= limit) {

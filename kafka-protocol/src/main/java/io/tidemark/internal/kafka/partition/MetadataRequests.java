@@ -193,7 +193,7 @@ public final class MetadataRequests {
     return topic.setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
   }
 
-  /** The client asks again until the topic is there. */
+  /** Requests the topic's creation without waiting, because the client retries until it exists. */
   private void create(String topic, Caller caller, MetadataImage image) {
 
     broker.control(

@@ -99,7 +99,10 @@ public final class ProduceRequests {
         });
   }
 
-  /** The addresses of the leaders that the errors name (KIP-951). */
+  /**
+   * Adds the addresses of the current leaders that the partition errors name, so that the client
+   * can switch to them without a Metadata request (KIP-951).
+   */
   private void addLeaders(ProduceResponseData response) {
     var ids =
         response.responses().stream()
@@ -116,7 +119,10 @@ public final class ProduceRequests {
     }
   }
 
-  /** For acks=0: a client that gets no responses looks for new leaders when its connection ends. */
+  /**
+   * Handles a request with acks=0, which gets no response. An error closes the connection, so that
+   * the client refreshes its metadata.
+   */
   public void write(ProduceRequest request, Caller caller, RequestExchange exchange) {
     ProduceResponseData response = new ProduceResponseData();
     produce(
@@ -190,7 +196,7 @@ public final class ProduceRequests {
               written -> {
                 put(written, request.version(), write.response());
                 if (written.error() == ErrorCode.INVALID_RECORD) {
-                  // Kafka's producers show only this text.
+                  // Name the partition, because Kafka's producers show only this message.
                   write
                       .response()
                       .setErrorMessage(image.nameOf(write.partition()) + ": " + written.message())
@@ -208,8 +214,8 @@ public final class ProduceRequests {
    * Sends a batch to its leader. With acks=0, it retries with backoff while the leader is
    * overloaded, at most until this node loses the leadership.
    *
-   * @param pauseMs before the next attempt; 0 for none
-   * @return the decompressed bytes
+   * @param pauseMs the backoff before the next attempt, or 0 to disable retries
+   * @return the number of bytes that were decompressed
    */
   private int send(
       Caller caller,
@@ -244,7 +250,10 @@ public final class ProduceRequests {
         : Errors.INVALID_REQUEST;
   }
 
-  /** Null outside a transaction. The leader checks the batch, and that it matches. */
+  /**
+   * Returns the batch's transactional producer, or null if the batch is not part of a transaction.
+   * This method only reads the header, and leaves validation to the leader.
+   */
   private static TransactionalProducer transactionOf(ProduceRequest request, ByteBuffer batch) {
     String id = request.transactionalId();
     int at = batch.position();

@@ -16,12 +16,17 @@ import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMes
  * from those that it may send again.
  */
 final class RecordErrors {
-  /** A small compressed batch can have many records. */
+  /**
+   * Limits the size of the response, because a small compressed batch can hold very many records.
+   */
   private static final int MAX_ERRORS = 10_000;
 
   private RecordErrors() {}
 
-  /** Empty when the batch has another fault than missing keys. */
+  /**
+   * Returns an entry for each record without a key. The list is empty if the topic is not
+   * compacted, or if the batch is corrupt or too large.
+   */
   static List<BatchIndexAndErrorMessage> of(ByteBuffer batch, TopicConfig topic) {
     List<BatchIndexAndErrorMessage> errors = new ArrayList<>();
     if (topic.compaction() == null) {

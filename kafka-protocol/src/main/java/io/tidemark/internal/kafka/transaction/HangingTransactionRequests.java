@@ -87,7 +87,10 @@ public final class HangingTransactionRequests {
     }
   }
 
-  /** Only the groups' coordinator knows the transactions in its log. */
+  /**
+   * Describes the producers of a partition of the consumer groups' internal topic. It asks the
+   * group coordinator, because only the coordinator tracks the transactions in that log.
+   */
   private void describeOffsets(
       Caller caller, int partition, BiConsumer<ErrorCode, List<ActiveProducer>> described) {
     new GroupCoordinatorGateway(broker)
@@ -106,8 +109,8 @@ public final class HangingTransactionRequests {
   }
 
   /**
-   * The log keeps no time per producer. So the tool checks every open transaction with its
-   * coordinator.
+   * Reports the last timestamp as -1, because the log keeps none per producer. Kafka's tool then
+   * checks every open transaction with its coordinator, however recent it is.
    */
   private static ProducerState stateOf(ActiveProducer producer) {
     return new ProducerState()
@@ -119,7 +122,10 @@ public final class HangingTransactionRequests {
         .setCurrentTxnStartOffset(producer.openFrom());
   }
 
-  /** Only a coordinator commits, so this writes abort markers only. */
+  /**
+   * Writes the requested abort markers. A request with a commit marker is rejected, because only a
+   * transaction coordinator may commit.
+   */
   public void abort(
       WriteTxnMarkersRequest request, Caller caller, Consumer<AbstractResponse> answer) {
     if (!broker.allows(caller, RequiredPermission.cluster(Operation.ALTER))
@@ -155,7 +161,8 @@ public final class HangingTransactionRequests {
     PartitionId id =
         new TopicResolver(broker.image())
             .partition(partition.topic(), Uuid.ZERO_UUID, partition.partition());
-    // The leader of any internal topic would pass the marker to a coordinator of groups.
+    // Reject the other internal topics, whose leaders would wrongly pass the marker to a group
+    // coordinator.
     if (id == null
         || (TopicName.isInternal(partition.topic())
             && !partition.topic().equals(TopicName.GROUPS))) {
@@ -168,7 +175,8 @@ public final class HangingTransactionRequests {
             new TransactionMarker(
                 entry.producerId(), entry.producerEpoch(), false, entry.coordinatorEpoch()),
             true);
-    // With the rights of the application, and the name of the client for the audit log.
+    // The client is already authorized, so write with the application's permissions, but keep the
+    // client's name for the audit log.
     broker.ask(
         new Caller(Caller.Kind.APPLICATION, caller.principal(), caller.host()),
         write,

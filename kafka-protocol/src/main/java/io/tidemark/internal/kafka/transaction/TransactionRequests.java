@@ -44,12 +44,12 @@ import org.apache.kafka.common.requests.EndTxnResponse;
  * to the transaction at the first write.
  */
 public final class TransactionRequests {
-  /** Later versions of AddPartitionsToTxn are for Kafka's brokers. */
+  /** The last AddPartitionsToTxn version that clients send. Only Kafka's brokers use later ones. */
   public static final short LAST_CLIENT_VERSION = 3;
 
   private static final int FENCED_VERSION = 2;
 
-  /** From this version of EndTxn on, each transaction has its own epoch. */
+  /** The first EndTxn version that increments the producer epoch after each transaction. */
   private static final int NEW_EPOCH_VERSION = 5;
 
   private final BrokerApi broker;
@@ -135,7 +135,10 @@ public final class TransactionRequests {
     }
   }
 
-  /** Only brokers may add partitions. This one does it for a client that it has authorized. */
+  /**
+   * Checks the client's permission for the transactional ID, and then adds the partitions on its
+   * behalf, because the coordinator accepts this request only from brokers.
+   */
   private void add(
       Caller caller,
       TransactionalProducer producer,

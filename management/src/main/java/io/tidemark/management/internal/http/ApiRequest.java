@@ -39,7 +39,7 @@ record ApiRequest(Node node, Caller caller, Map<String, String> parameters) {
     return parameters.getOrDefault(name, "");
   }
 
-  /** Returns a required parameter that is an ID, a key or a name in a state machine type. */
+  /** Returns a required parameter, validated by the rules for state machine IDs, keys and names. */
   String name(String parameter) {
     try {
       return MachineCall.checked(parameter, text(parameter));
@@ -55,7 +55,10 @@ record ApiRequest(Node node, Caller caller, Map<String, String> parameters) {
     return Long.parseLong(text(name));
   }
 
-  /** The partition that the parameters name. Only authorized callers learn whether it exists. */
+  /**
+   * Returns the partition that the parameters name. The ACLs are checked first, so that
+   * unauthorized callers cannot find out whether the topic exists.
+   */
   TopicPartition partition(Operation operation) {
     require(RequiredPermission.topic(operation, text("topic")));
     TopicImage topic = node.broker().image().topicsByName().get(text("topic"));

@@ -43,18 +43,24 @@ final class BackupRoutes {
 
   private BackupRoutes() {}
 
-  /** The broker writes one audit line for such a task, so the dashboard need not log each poll. */
+  /**
+   * Returns whether callers repeat this request to poll a backup task. The broker audits such a
+   * task once, so the dashboard need not log each poll.
+   */
   static boolean isPolled(String method, String name) {
     return method.equals("PUT")
         && List.of("backup", "backups", "verify", "restore", "cancel-restore").contains(name);
   }
 
-  /** For the cluster's own store. */
+  /** Starts or polls a task on the cluster's own backup store. */
   static CompletionStage<TaskResponse> run(ApiRequest request, BackupTask.Kind kind) {
     return run(request, new BackupTask(kind, ""));
   }
 
-  /** For the store in the parameter {@code from}, or the cluster's own. */
+  /**
+   * Starts or polls a task on the backup store that the parameter {@code from} names, which
+   * defaults to the cluster's own.
+   */
   static CompletionStage<TaskResponse> runFrom(ApiRequest request, BackupTask.Kind kind) {
     return run(request, new BackupTask(kind, request.text("from")));
   }

@@ -42,7 +42,10 @@ final class DashboardPage {
         .withEntity(ContentTypes.TEXT_HTML_UTF8, html);
   }
 
-  /** Browsers hash the text without carriage returns. */
+  /**
+   * Reads a resource without its carriage returns. Browsers drop them before hashing, so the hashes
+   * in the Content Security Policy would otherwise not match.
+   */
   private static String read(String name) {
     try (InputStream in = DashboardPage.class.getResourceAsStream(name)) {
       return new String(in.readAllBytes(), UTF_8).replace("\r", "");

@@ -36,7 +36,7 @@ public final class DashboardRouteProvider implements ManagementRouteProvider {
     ClusterMonitor.get(system);
   }
 
-  /** For Akka Management. */
+  /** The constructor that Akka Management calls by reflection. */
   public DashboardRouteProvider(ExtendedActorSystem system) {
     this(Adapter.toTyped(system));
   }
@@ -55,11 +55,10 @@ public final class DashboardRouteProvider implements ManagementRouteProvider {
   }
 
   /**
-   * The management port is often open to the network for health checks. That alone must not reveal
-   * records. The dashboard has its own login, because that of Akka Management can admit a request
-   * without a password.
+   * Returns the routes for the management port. They check the password themselves, because Akka
+   * Management's authentication can admit a request that has no password.
    *
-   * @throws IllegalArgumentException when {@code tidemark.management.password} is too short
+   * @throws IllegalArgumentException if {@code tidemark.management.password} is too short
    */
   @Override
   public Route routes(ManagementRouteProviderSettings settings) {
@@ -89,7 +88,8 @@ public final class DashboardRouteProvider implements ManagementRouteProvider {
       return refusal;
     }
     Route routes = routes(principal, named.isEmpty() ? rights : Permissions.OVERVIEW).all();
-    // A foreign web site can point its own name at the loopback address.
+    // Check the Host header to prevent DNS rebinding, in which a malicious website resolves its own
+    // name to the loopback address.
     return Directives.extractHost(host -> !isLocal || isLoopback(host) ? routes : refusal);
   }
 

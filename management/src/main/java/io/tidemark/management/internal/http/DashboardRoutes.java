@@ -94,7 +94,10 @@ public final class DashboardRoutes {
         ROOT, () -> Directives.complete(failure(new HttpException(StatusCodes.FORBIDDEN, reason))));
   }
 
-  /** Asks for the password before anything else. Browsers show their dialog for it. */
+  /**
+   * Returns the routes with password protection. A request without the correct password gets a
+   * basic authentication challenge, which opens the browser's login dialog.
+   */
   public Route behind(DashboardLogin login) {
     HttpResponse challenge =
         failure(
@@ -254,7 +257,10 @@ public final class DashboardRoutes {
     };
   }
 
-  /** Which buttons the page shows. Each change is checked again when it is requested. */
+  /**
+   * Tells the page which kinds of changes to offer buttons for. Each change is authorized again
+   * when it is requested.
+   */
   private Map<String, Boolean> allowedChanges(ApiRequest apiRequest) {
     boolean mayChange = permissions == Permissions.CHANGE;
     return Map.of(

@@ -23,7 +23,7 @@ final class DashboardTables {
   private static final int PAGE_ROWS = 50;
 
   /**
-   * @param foldable how many rows the parameter {@code fold} leaves out
+   * @param foldable the number of rows of internal topics that the parameter {@code fold} can hide
    */
   record Page<T>(int total, int from, int pageRows, int foldable, List<T> rows) {}
 
@@ -67,7 +67,7 @@ final class DashboardTables {
         partition -> PartitionRow.of(snapshot.view(), partition));
   }
 
-  /** The groups that have stood still longest come first. */
+  /** Returns a page of consumer groups, starting with those that have been stalled the longest. */
   static Page<GroupRow> groups(ApiRequest apiRequest, Snapshot snapshot) {
     List<GroupLag> shown =
         snapshot.groups().stream()

@@ -37,23 +37,25 @@ final class EntityHistory {
 
   /**
    * @param type the serializer's manifest, usually a class name
-   * @param value its first bytes, as text or in hexadecimal
+   * @param value the first bytes of the serialized event or state, as text or in hexadecimal
    */
   record DisplayedEntry(
       long sequenceNr, long timeMs, String type, List<String> tags, String value) {}
 
   /**
-   * @param highest the highest sequence number of its events; 0 for none
-   * @param deletedTo events up to it are deleted; 0 if none from the page's start on is
-   * @param next where the next page begins; 0 at the end
-   * @param state its durable state, with the revision as the number; null for none
+   * @param highest the highest sequence number of the entity's events, or 0 if it has none
+   * @param deletedTo the sequence number up to which events are deleted, or 0 if the deletion does
+   *     not reach this page
+   * @param next the sequence number at which the next page begins, or 0 on the last page
+   * @param state the entity's durable state, with its revision as the sequence number, or null if
+   *     it has none
    */
   record HistoryPage(
       long highest, long deletedTo, List<DisplayedEntry> events, long next, DisplayedEntry state) {}
 
   private EntityHistory() {}
 
-  /** Lets an outbox or a projection pass the event at which it fails. */
+  /** Makes an outbox or a projection skip the event on which it is failing. */
   static CompletionStage<?> skip(ApiRequest request) {
     request.require(ReservedResources.OPERATOR);
     if (request.has("topic") && request.text("topic").startsWith(TopicName.MACHINES)) {
@@ -138,7 +140,9 @@ final class EntityHistory {
             });
   }
 
-  /** Reads one event more than a page has, where the next page begins. */
+  /**
+   * Reads a page of events plus one more, whose sequence number says where the next page begins.
+   */
   private static CompletionStage<List<DisplayedEntry>> fill(
       EventReplay replay, List<DisplayedEntry> shown) {
     if (!replay.hasNext() || shown.size() > MAX_EVENTS) {

@@ -71,7 +71,8 @@ final class GroupOffsetReset {
     }
     try {
       Instant time = Instant.ofEpochMilli(Instant.parse(to).toEpochMilli());
-      // The end comes first: a record that arrives between the two answers must not be skipped.
+      // Look up the log's end before the time. In the opposite order, a record that arrived between
+      // the two lookups could be skipped.
       return reader ->
           reader
               .latest()
@@ -91,7 +92,7 @@ final class GroupOffsetReset {
             .toList();
     if (!chosen.stream()
         .allMatch(it -> request.may(RequiredPermission.topic(Operation.READ, it.topic())))) {
-      // The caller may not even be allowed to know the topic's name.
+      // The message names no topic, because the caller may not be allowed to know that it exists.
       throw new HttpException(
           StatusCodes.FORBIDDEN,
           "'%s' may not read all topics of group '%s'; name one topic, or add an ACL"

@@ -31,7 +31,10 @@ public final class HeaderParameters {
 
   private HeaderParameters() {}
 
-  /** Passes each long parameter as a header's name and value, and returns the URI without them. */
+  /**
+   * Encodes each long query parameter as a header, passes it to {@code headers}, and returns the
+   * URI without those parameters.
+   */
   public static URI moveToHeaders(URI uri, BiConsumer<String, String> headers) {
     if (uri.getRawQuery() == null) {
       return uri;
@@ -49,7 +52,7 @@ public final class HeaderParameters {
     return URI.create(rest.toString());
   }
 
-  /** The parameters of the URI and of the headers. */
+  /** Returns the request's query parameters, including those that the client moved into headers. */
   static Query queryOf(HttpRequest request) {
     Query all = request.getUri().query();
     for (HttpHeader header : request.getHeaders()) {

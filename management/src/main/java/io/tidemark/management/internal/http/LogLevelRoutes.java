@@ -59,7 +59,10 @@ final class LogLevelRoutes {
       return levels;
     }
 
-    /** Creates no loggers, because Logback never forgets one. */
+    /**
+     * Sets the level of an existing logger. Unknown names are rejected because Logback never frees
+     * a logger, so creating them would leak memory.
+     */
     static synchronized void set(ApiRequest apiRequest) {
       var logger = CONTEXT.exists(apiRequest.text("logger"));
       Level level = Level.toLevel(apiRequest.text("level"), null);

@@ -48,7 +48,10 @@ final class MachineRoutes {
         .thenApply(it -> Map.of("machine", it));
   }
 
-  /** With an ID, it asks the leader that would run a command for that state machine. */
+  /**
+   * Describes a state machine type. If the request has an ID, the description comes from the leader
+   * that would run that state machine's commands.
+   */
   static CompletionStage<?> describeType(ApiRequest request) {
     MachineTypeClient type = MachineTypeClient.authorize(request, Operation.READ);
     return type.read(

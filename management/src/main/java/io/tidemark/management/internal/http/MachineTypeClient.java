@@ -25,7 +25,10 @@ import java.util.stream.Stream;
  * the operator's ACLs, the only way to obtain an instance is {@code authorize}, which checks them.
  */
 final class MachineTypeClient {
-  /** Shorter than the page's timeout, so that the page can show the reason. */
+  /**
+   * Shorter than the dashboard's timeout in the browser, so that the user sees why a request
+   * failed.
+   */
   private static final Duration TIMEOUT = Duration.ofSeconds(12);
 
   /** With these errors, the leader has rejected the request, and repeating it will not help. */
@@ -40,7 +43,10 @@ final class MachineTypeClient {
     this.topic = topic;
   }
 
-  /** Only authorized callers learn whether the type exists. */
+  /**
+   * Checks the caller's ACLs and returns a client for the type. The check comes first, so that
+   * unauthorized callers cannot find out whether the type exists.
+   */
   static MachineTypeClient authorize(ApiRequest request, Operation operation, String type) {
     request.require(RequiredPermission.topic(operation, TopicName.MACHINES + type));
     TopicImage topic =
@@ -62,7 +68,7 @@ final class MachineTypeClient {
   }
 
   /**
-   * @param what begins the message of a failure
+   * @param what describes the operation at the start of an error message
    */
   CompletionStage<Payload> read(String what, int partition, MachineCall call) {
     return sender().call(what, SessionRequest.Kind.READ, call, count -> partition);

@@ -27,7 +27,7 @@ final class ParkedAtReceiverSearch {
   private static final int MAX_PARTITIONS = 64;
   private static final int MAX_MESSAGES = 50;
 
-  /** A receiver's outage must not keep the operator from seeing the sender. */
+  /** A short timeout, so that the sender's page still loads while a receiver is unavailable. */
   private static final long TIMEOUT_SECONDS = 3;
 
   private record Found(List<Work> messages, boolean mayHaveMore) {}
@@ -89,7 +89,8 @@ final class ParkedAtReceiverSearch {
   }
 
   /**
-   * The result has no key, because the message can be retried or discarded only at its receiver.
+   * Presents a parked message from the sender's point of view. The result has no key, because the
+   * message can be retried or discarded only at its receiver.
    */
   private static Work asSent(String receiverType, ParkedWorkPage.Item item) {
     Work parked = item.work();

@@ -140,7 +140,8 @@ final class ParkedWorkRoutes {
             && key.equals("overdue");
     return type.change("Changing the parked work", call)
         .thenApply(reply -> Boolean.valueOf(reply.type()))
-        // An overdue run has not failed, so it is repeated only when it loses its lock.
+        // A scheduled job that is overdue has not failed and still holds its lock. It runs again
+        // only if that lock is released.
         .thenCompose(
             isFound ->
                 isFound && restartsJob

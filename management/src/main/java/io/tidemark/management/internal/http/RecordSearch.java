@@ -40,13 +40,13 @@ final class RecordSearch {
   private static final int MAX_HEADERS = 20;
   private static final Duration SCAN = Duration.ofSeconds(1);
 
-  /** Each search holds a fetch in memory. */
+  /** Limits concurrent searches, because each one holds a fetch response in memory. */
   private static final Semaphore SEARCHES = new Semaphore(8);
 
   /**
-   * @param next the first offset that was not looked at
+   * @param next the offset from which to continue the search
    * @param end the last stable offset
-   * @param partitions how many the topic has
+   * @param partitions the topic's partition count
    */
   record SearchResult(List<DisplayedRecord> records, long next, long end, int partitions) {}
 
@@ -110,7 +110,8 @@ final class RecordSearch {
     return reader
         .source(from, end)
         .map(Optional::of)
-        // The log may end with transaction markers, so its end needs an element of its own.
+        // An empty element marks the end of the range. Without it, the search would never advance
+        // past transaction markers at the end of the log.
         .concat(Source.single(Optional.<ConsumerRecord<ByteBuffer, ByteBuffer>>empty()))
         .takeWithin(SCAN)
         .filter(
@@ -123,7 +124,8 @@ final class RecordSearch {
         .toMat(ForeignStages.detachSink(Sink.seq()), Keep.right())
         .addAttributes(ActorAttributes.dispatcher(LogAccess.CLIENT_DISPATCHER))
         .run(system)
-        // The stream may have looked at a record beyond the last one that it took.
+        // After a full page, continue behind the last returned record. The stream may have read
+        // ahead, so its position could skip a record.
         .thenApply(
             found ->
                 new SearchResult(

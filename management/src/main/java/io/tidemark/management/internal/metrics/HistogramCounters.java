@@ -22,8 +22,8 @@ final class HistogramCounters {
   private HistogramCounters() {}
 
   /**
-   * @param tags names and values in turn
-   * @param times null while there are none
+   * @param tags alternating tag names and values
+   * @param times supplies the histogram, or null while there is none
    */
   static void bind(
       MeterRegistry registry,

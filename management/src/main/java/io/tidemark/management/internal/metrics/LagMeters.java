@@ -73,7 +73,10 @@ public final class LagMeters {
     register(stalled, it -> it.members().isEmpty() ? 0 : it.stalledMs() / 1_000);
   }
 
-  /** Rows read the newest value themselves. A row that is replaced could miss a scrape. */
+  /**
+   * Registers one row per group. Each row looks up its current value, because replacing the rows at
+   * every update could make them disappear from a concurrent scrape.
+   */
   private void register(MultiGauge gauge, Function<GroupLag, Long> value) {
     List<MultiGauge.Row<?>> rows = new ArrayList<>();
     for (String id : groups.keySet()) {

@@ -22,7 +22,9 @@ import java.util.function.Supplier;
  * reached and requests are rejected.
  */
 public final class ResourceLimitMeters {
-  /** The owners with their own time series in each category. Smaller owners share one series. */
+  /**
+   * How many of the largest owners in each category get their own time series. The rest share one.
+   */
   private static final int MAX_OWNERS = 10;
 
   private final MemoryBudget memory;

@@ -41,7 +41,7 @@ public final class StorageMeters {
         .register(registry);
   }
 
-  /** A disk that cannot be read has no value: 0 would look like a full one. */
+  /** Returns NaN if the disk cannot be read, because 0 would look like a full disk. */
   private static double read(LocalStorage storage, Space space) {
     try {
       return space.of(Files.getFileStore(storage.directory().path()));

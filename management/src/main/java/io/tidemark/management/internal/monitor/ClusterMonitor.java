@@ -43,7 +43,10 @@ import java.util.function.Consumer;
 public final class ClusterMonitor implements Extension {
   private static final Duration INTERVAL = Duration.ofSeconds(5);
 
-  /** A report names each replica. So a larger cluster is asked less often, at the same cost. */
+  /**
+   * The polling period grows by one interval for each multiple of this many partitions. Reports
+   * list every replica, so this keeps the cost of monitoring roughly constant.
+   */
   private static final int PARTITIONS_FOR_AN_INTERVAL = 1_000;
 
   private static final Duration FRESH = Duration.ofMillis(300);
@@ -123,12 +126,12 @@ public final class ClusterMonitor implements Extension {
     }
   }
 
-  /** Starts to watch at the first call. */
+  /** Returns the actor system's monitor. The first call starts the periodic polling. */
   public static ClusterMonitor get(ActorSystem<?> system) {
     return ID.apply(system);
   }
 
-  /** Does not wait for nodes that are down, nor for a controller. */
+  /** Returns a recent snapshot, without waiting for a controller or for nodes that are down. */
   public CompletionStage<Snapshot> snapshot() {
     return snapshot.get().copy();
   }
@@ -148,7 +151,7 @@ public final class ClusterMonitor implements Extension {
     return history.eventsOf(partition);
   }
 
-  /** The listener gets each later snapshot, one at a time. */
+  /** Registers a listener for all future snapshots, which are delivered one at a time. */
   public void onSnapshot(Consumer<Snapshot> listener) {
     listeners.add(listener);
   }
@@ -158,7 +161,7 @@ public final class ClusterMonitor implements Extension {
     listeners.remove(listener);
   }
 
-  /** How often this has happened while this node was the active controller. */
+  /** Returns how many changes of this kind occurred while this node was the active controller. */
   public long count(ClusterHistory.Kind kind) {
     return counts.getOrDefault(kind, 0L);
   }

@@ -33,7 +33,7 @@ import java.util.concurrent.TimeUnit;
  * each.
  */
 final class NodeReportCollector implements NodeObserver {
-  /** A slower node is shown with its previous report. */
+  /** How long to wait for other nodes' reports before falling back to their previous results. */
   private static final long WAIT_MS = 300;
 
   private final ActorSystem<?> system;
@@ -79,7 +79,10 @@ final class NodeReportCollector implements NodeObserver {
     ended.add(incarnation);
   }
 
-  /** Asks all nodes, and returns what is known a moment later. */
+  /**
+   * Requests a report from every node, and builds a view from the results available after a short
+   * wait.
+   */
   CompletionStage<ClusterView> refresh() {
     List<CompletableFuture<NodeObservation>> awaited = new ArrayList<>();
     Set<UUID> registered = new HashSet<>();

@@ -43,10 +43,13 @@ final class NodeReportServer extends AbstractActor {
   private static final int KEPT_REPORTS = 16;
   private static final Duration ASK_TIMEOUT = Duration.ofSeconds(3);
 
-  /** A smaller difference of clocks cannot be distinguished from the time that the answer took. */
+  /** Clock differences below this value are ignored, because they could be just network delay. */
   private static final long CLOCK_ERROR_MS = ASK_TIMEOUT.toMillis();
 
-  /** Requests a part. From 0, it requests a new report. */
+  /**
+   * Requests the part of a report that starts at the byte offset {@code from}. Offset 0 requests a
+   * new report.
+   */
   @ControlMessage.Name("report-read")
   record Read(long report, int from) implements ControlMessage {}
 
@@ -55,7 +58,7 @@ final class NodeReportServer extends AbstractActor {
 
   private record ReportEncoded(byte[] bytes) {}
 
-  /** Loaded at the first request, so that nodes start as fast as without it. */
+  /** Creates the mapper on first use, so that it does not slow down the node's startup. */
   private static final class Codec {
     static final ObjectMapper CBOR =
         CBORMapper.builder().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
@@ -115,7 +118,10 @@ final class NodeReportServer extends AbstractActor {
     }
   }
 
-  /** Fetches the report of the node at {@code host:port}. Fails when that does not answer. */
+  /**
+   * Fetches the report of the node at {@code host:port}. The stage fails if the node does not
+   * answer.
+   */
   static CompletionStage<NodeObservation> fetch(ActorSystem<?> system, String address) {
     ActorSelection server =
         system
@@ -129,7 +135,10 @@ final class NodeReportServer extends AbstractActor {
             ahead -> NodeObservation.of(decode(bytes.toByteArray()), ahead), executorOf(system));
   }
 
-  /** Returns how far the server's clock is ahead. */
+  /**
+   * Appends the report's remaining parts to {@code bytes}, and returns by how many milliseconds the
+   * server's clock is ahead of the local clock.
+   */
   private static CompletionStage<Long> fetch(
       ActorSelection server, long report, ByteArrayOutputStream bytes) {
     return ForeignStages.detachInline(

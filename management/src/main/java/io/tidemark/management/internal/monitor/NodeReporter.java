@@ -62,7 +62,7 @@ public final class NodeReporter implements Extension {
     NodeReportServer.start(system, report::get);
   }
 
-  /** Starts to answer other nodes at the first call. */
+  /** Returns the actor system's reporter. The first call starts serving reports to other nodes. */
   public static NodeReporter get(ActorSystem<?> system) {
     return ID.apply(system);
   }

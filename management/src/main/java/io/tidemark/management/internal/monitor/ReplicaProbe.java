@@ -36,7 +36,8 @@ final class ReplicaProbe {
 
   /** Returns the answers that arrive in time, by node. It does not wait for nodes that are down. */
   CompletionStage<Map<Integer, Described>> describe(ClusterView view, PartitionId partition) {
-    // The view can be slightly older, and a request would restart a replica that was just removed.
+    // Use the current metadata instead of the view, which can be slightly older. A request to a
+    // replica that was just removed would start it again.
     PartitionDescription current = node.broker().image().partition(partition);
     List<Integer> replicas = current == null ? List.of() : current.replicas();
     Map<Integer, Described> answers = new ConcurrentHashMap<>();

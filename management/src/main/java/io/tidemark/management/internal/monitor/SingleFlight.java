@@ -24,7 +24,7 @@ final class SingleFlight<T> {
   synchronized CompletableFuture<T> get() {
     if (last == null || last.isDone() && System.nanoTime() - startedAt >= freshNanos) {
       startedAt = System.nanoTime();
-      // An exception fails only this result.
+      // Call the supplier within a stage, so that an exception becomes a failed future.
       last = CompletableFuture.completedFuture(work).thenCompose(Supplier::get);
     }
     return last;

@@ -43,13 +43,16 @@ final class UnreadRecordsProbe {
             .run(node.system());
   }
 
-  /** One thread at a time may call this and {@link #forgetOthers}. */
+  /**
+   * Returns the cached content of the range, or UNKNOWN until a background scan has found it. Only
+   * one thread at a time may call this method and {@link #forgetOthers}.
+   */
   Content of(Range range) {
     asked.add(range);
     if (known.putIfAbsent(range, Content.UNKNOWN) == null && !waiting.offer(range).isEnqueued()) {
       known.remove(range);
     }
-    // This answer is used once, because the transaction will end.
+    // An open transaction will end, so drop that result from the cache to force a new scan.
     return known.remove(range, Content.OPEN_TRANSACTION)
         ? Content.OPEN_TRANSACTION
         : known.getOrDefault(range, Content.UNKNOWN);

@@ -33,7 +33,7 @@ public record ClusterHealth(
     return of(image, leader -> true);
   }
 
-  /** Counts only the partitions with these leaders. */
+  /** Computes the figures, counting only the partitions whose leader ID matches the predicate. */
   public static ClusterHealth of(MetadataImage image, IntPredicate leaders) {
     long partitions = 0;
     long offline = 0;
@@ -63,7 +63,10 @@ public record ClusterHealth(
         underMinIsr);
   }
 
-  /** Whether a broker is drained or has no storage, so that no partition misses it. */
+  /**
+   * Returns whether a broker holds no replicas and gets none, because it is drained or has no
+   * storage.
+   */
   static boolean isSpare(int broker, MetadataImage image) {
     return image.nodes().of(broker).mode() != NodeState.Mode.ACTIVE
         && replicasOn(broker, image) == 0;
@@ -80,7 +83,8 @@ public record ClusterHealth(
   }
 
   /**
-   * Whether all replicas of a broker are in sync, except those that move there or have no leader.
+   * Returns whether the broker is in the ISR of all its partitions, ignoring partitions that are
+   * still being moved to it or that have no leader.
    */
   public static boolean isInSync(int broker, MetadataImage image) {
     var assigned = image.assignments().get(broker);

@@ -28,7 +28,10 @@ public final class ClusterHistory {
   private static final int MAX_PARTITION_CHANGES = 10_000;
   private static final long MERGE_MS = 3_000;
 
-  /** The kinds of changes. Each text takes a node and its partitions. */
+  /**
+   * The kinds of changes. Each has a message format, whose arguments are the node ID and the
+   * affected partitions.
+   */
   public enum Kind {
     ELECTED(Severity.INFO, "Node %s became the leader of %s"),
     ELECTED_UNCLEANLY(
@@ -78,7 +81,10 @@ public final class ClusterHistory {
   /** The changes of all partitions without merging, newest first. */
   private final Deque<Entry> partitionChanges = new ArrayDeque<>();
 
-  /** Looks only at the partitions that the records have touched. */
+  /**
+   * Derives events from a metadata change by comparing the brokers and the affected partitions
+   * before and after it.
+   */
   public static List<Change> changesIn(MetadataChange change) {
     List<Change> found = new ArrayList<>();
     for (RegisteredBroker before : change.before().brokers().values()) {
@@ -208,7 +214,8 @@ public final class ClusterHistory {
   }
 
   /**
-   * The first sentence of a log line has the fact. The rest is a forecast, which may be outdated.
+   * Shortens a log message to its first sentence, which says what happened. The rest says what will
+   * happen next, and may be outdated when the history is shown.
    */
   private static String factOf(String line) {
     return line.split("\\. ", 2)[0].replaceAll("broker(?= \\d)", "node");

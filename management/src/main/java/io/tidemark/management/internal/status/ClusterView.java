@@ -30,7 +30,7 @@ public record ClusterView(
   /** The condition of a node. */
   public enum State {
     UP,
-    /** It runs, but the controller has not accepted it. */
+    /** The node is running, but the controller does not have it in service. */
     FENCED,
     UNREACHABLE,
     DOWN
@@ -54,7 +54,11 @@ public record ClusterView(
     };
   }
 
-  /** A broker is fenced before its session expires only when its process has ended. */
+  /**
+   * Decides whether a broker without a report is down or only unreachable. It is down if it
+   * announced its shutdown, or was fenced before its session expired, which means that its process
+   * exited.
+   */
   private static State absence(RegisteredBroker broker) {
     if (broker.shuttingDown() || broker.fenced() && broker.interrupted() && !broker.expired()) {
       return State.DOWN;
@@ -82,13 +86,16 @@ public record ClusterView(
     return voters.stream().anyMatch(it -> it.id() == id && it.directoryId().equals(directory));
   }
 
-  /** Has the offsets −1 when the node has not reported the replica. */
+  /** Returns a replica's reported status, with offsets of −1 if the node has not reported it. */
   public ReplicaStatus replica(PartitionId partition, int node) {
     ReplicaStatus known = peer(node).replicas().get(partition);
     return known != null ? known : new ReplicaStatus(partition, -1, -1, -1, null, false);
   }
 
-  /** The replica with the highest high watermark. It stands in for a leader that is missing. */
+  /**
+   * Returns the replica with the highest high watermark, so that a partition's offsets can be shown
+   * even without a report from its leader.
+   */
   public ReplicaStatus furthest(PartitionId partition) {
     return image.partition(partition).replicas().stream()
         .map(node -> replica(partition, node))
@@ -96,7 +103,10 @@ public record ClusterView(
         .orElseThrow();
   }
 
-  /** Records of the leader that a replica lacks; −1 when unknown. */
+  /**
+   * Returns how many offsets a replica's log end is behind the leader's, or −1 if either is
+   * unknown.
+   */
   public long lag(PartitionId partition, int node) {
     long leader = replica(partition, image.partition(partition).leader()).endOffset();
     long own = replica(partition, node).endOffset();

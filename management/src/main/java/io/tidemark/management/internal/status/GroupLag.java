@@ -21,9 +21,12 @@ public record GroupLag(
     long stalledMs,
     List<Position> partitions) {
   /**
-   * @param member who reads the partition; null for nobody
-   * @param committed −1 for none; the lag then counts from the time when the group was first seen
-   * @param highWatermark −1 when no replica has answered
+   * The group's progress in one partition.
+   *
+   * @param member the ID of the member to which the partition is assigned, or null
+   * @param committed the committed offset, or −1 if there is none. The lag then counts the records
+   *     written since the group was first seen
+   * @param highWatermark the partition's high watermark, or −1 if no replica has reported it
    */
   public record Position(
       String topic,

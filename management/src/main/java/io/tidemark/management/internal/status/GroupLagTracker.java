@@ -35,19 +35,26 @@ public final class GroupLagTracker {
   public enum Content {
     UNKNOWN,
     RECORDS,
-    /** No record comes before an open transaction. */
+    /** An open transaction blocks the range, and there is no record to consume before it. */
     OPEN_TRANSACTION,
     NOTHING
   }
 
   /**
-   * A group's offset, since when it has lagged there, and the high watermark at that time.
+   * A group's position in one partition when it was last seen not to be stuck.
    *
-   * @param unread there is no record between the offset and this one
+   * @param offset the committed offset, or the assumed start if the group has not committed
+   * @param unread the first offset that may hold an unread record
+   * @param lags whether the group was behind at that time
+   * @param sinceMs the monotonic time of the observation
+   * @param until the high watermark at that time
    */
   private record LastProgress(long offset, long unread, boolean lags, long sinceMs, long until) {}
 
-  /** A compacted log often ends with removed offsets, so its lag is checked early. */
+  /**
+   * How soon an unchanged offset in a compacted topic is checked for remaining records. Such a log
+   * often ends with a gap, which would otherwise show as lag.
+   */
   private static final long COMPACTED_CHECK_MS = 1_000;
 
   private final long stalledAfterMs;
@@ -56,7 +63,8 @@ public final class GroupLagTracker {
   private Map<Key, LastProgress> lastProgress = new HashMap<>();
 
   /**
-   * @param contents is only asked about groups that do not move
+   * @param contents finds out what a range holds. It is called only for groups that appear to be
+   *     stuck
    */
   public GroupLagTracker(long stalledAfterMs, Function<Range, Content> contents) {
     this.stalledAfterMs = stalledAfterMs;
@@ -64,9 +72,9 @@ public final class GroupLagTracker {
   }
 
   /**
-   * Returns the groups by name.
+   * Records each group's progress, and returns the lags sorted by group ID.
    *
-   * @param nowMs a monotonic time
+   * @param nowMs the current monotonic time
    */
   public List<GroupLag> update(ClusterView view, long nowMs) {
     Map<Key, LastProgress> before = lastProgress;
@@ -114,7 +122,8 @@ public final class GroupLagTracker {
           long offset = committed >= 0 ? committed : assumedStart(last, log);
           boolean isSame = last != null && last.offset() == offset;
           long unread = isSame ? last.unread() : offset;
-          // A group with members keeps the offsets of topics that it no longer reads.
+          // A group keeps the offsets of topics that its members no longer read. Those offsets
+          // never advance, and must not make the group look stalled.
           boolean isRead = readers.isEmpty() || readers.containsKey(partition);
           boolean isStuck = isSame && last.lags() && isRead && lagOf(unread, log) > 0;
           long stuckMs = isStuck ? nowMs - last.sinceMs() : 0;
@@ -156,7 +165,10 @@ public final class GroupLagTracker {
         : Math.min(stalledAfterMs, COMPACTED_CHECK_MS);
   }
 
-  /** Without a commit, a group may have started at the end of the log. */
+  /**
+   * Returns the position to assume for a group without a commit: the high watermark when it was
+   * first seen. The group may have started at the log's end, so older records do not count as lag.
+   */
   private static long assumedStart(LastProgress last, ReplicaStatus log) {
     return last == null || last.offset() < 0 ? log.highWatermark() : last.offset();
   }

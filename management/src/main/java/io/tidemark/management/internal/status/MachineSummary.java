@@ -48,7 +48,10 @@ public record MachineSummary(
         .toList();
   }
 
-  /** Returns one report per led partition, although a replaced leader may still claim to lead. */
+  /**
+   * Returns one leader's report per partition. If a replaced leader still claims to lead, the
+   * report of the leader in the metadata takes precedence.
+   */
   public static List<MachineReplicaReport> leadersOf(ClusterView view) {
     Map<PartitionId, MachineReplicaReport> leaders = new LinkedHashMap<>();
     view.peers()

@@ -25,7 +25,7 @@ public record NodeObservation(
     ANSWERED,
     AWAITED,
     SILENT,
-    /** Its process was seen to end. */
+    /** The node's process is known to have exited. */
     ENDED
   }
 

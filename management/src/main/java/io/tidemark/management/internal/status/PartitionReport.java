@@ -24,7 +24,10 @@ public record PartitionReport(
     int leaderEpoch,
     List<Replica> replicas,
     List<ClusterHistoryEvent> events) {
-  /** Truncations do not count, so that a flapping ISR cannot push them out of the report. */
+  /**
+   * Limits the elections and ISR changes in a report. Truncations are exempt, so that a flapping
+   * ISR cannot push them out.
+   */
   private static final int MAX_CHANGES = 20;
 
   /**
@@ -51,7 +54,7 @@ public record PartitionReport(
   /**
    * Combines the metadata with the replicas' answers.
    *
-   * @param answers by node; a replica that did not answer is missing
+   * @param answers the answers by node ID, without the replicas that did not answer
    * @param changes the partition's elections and ISR changes, newest first
    */
   public static PartitionReport of(

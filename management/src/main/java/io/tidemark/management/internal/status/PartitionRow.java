@@ -38,7 +38,10 @@ public record PartitionRow(
       long highWatermark,
       long lag) {}
 
-  /** Partitions without a leader come first, then those that lack replicas. */
+  /**
+   * Returns the partitions of the matching topics, starting with those that have no leader,
+   * followed by the under-replicated ones.
+   */
   public static List<PartitionId> worstFirst(MetadataImage image, Predicate<String> topics) {
     List<List<PartitionId>> ranks =
         List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());

@@ -11,18 +11,21 @@ import java.util.stream.Collectors;
 public final class QuantityFormatter {
   private QuantityFormatter() {}
 
-  /** "1 node", "3,000 partitions". */
+  /** Formats a number with its noun, such as "1 node" or "3,000 partitions". */
   public static String count(long number, String noun) {
     return String.format(Locale.ROOT, "%,d %s%s", number, noun, number == 1 ? "" : "s");
   }
 
-  /** "node 1", "nodes 1, 2 and 3". */
+  /** Formats node IDs, such as "node 1" or "nodes 1, 2 and 3". */
   public static String nodes(List<Integer> ids) {
     String all = ids.stream().sorted().map(String::valueOf).collect(Collectors.joining(", "));
     return (ids.size() == 1 ? "node " : "nodes ") + all.replaceFirst(", (\\d+)$", " and $1");
   }
 
-  /** The name of the only partition, or the number of several. */
+  /**
+   * Returns the name {@code first} for a single partition, and otherwise a count such as "3
+   * partitions".
+   */
   public static String partitions(long number, String first) {
     return number == 1 ? first : count(number, "partition");
   }

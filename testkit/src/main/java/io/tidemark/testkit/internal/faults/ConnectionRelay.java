@@ -44,7 +44,10 @@ final class ConnectionRelay {
     return "cut-from-" + port;
   }
 
-  /** Returns the address to connect to instead. */
+  /**
+   * Starts a relay to the target, and returns the relay's address. If the target is unresolved or
+   * refuses connections, returns the original address, so that the node sees the real error.
+   */
   static SocketAddress route(SocketAddress to) {
     if (!(to instanceof InetSocketAddress target) || target.isUnresolved()) {
       return to;
@@ -89,7 +92,7 @@ final class ConnectionRelay {
       listener.setSoTimeout(ACCEPT_MILLIS);
       nodeSocket = listener.accept();
       if (targetSocket == null) {
-        // TCP's handshake needs both directions.
+        // Connect only when neither direction is blocked, because a TCP handshake needs both.
         FaultHooks.awaitEnd(outward);
         FaultHooks.awaitEnd(inward);
         targetSocket = new Socket(target.getAddress(), target.getPort());

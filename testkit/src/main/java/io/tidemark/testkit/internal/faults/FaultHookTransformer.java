@@ -39,7 +39,8 @@ final class FaultHookTransformer implements ClassFileTransformer {
   }
 
   /**
-   * @throws IllegalStateException when a method is missing: its fault would silently do nothing
+   * @throws IllegalStateException if a method cannot be instrumented, because its fault would
+   *     otherwise silently have no effect
    */
   static void install(Instrumentation jvm)
       throws ClassNotFoundException, UnmodifiableClassException {
@@ -68,14 +69,18 @@ final class FaultHookTransformer implements ClassFileTransformer {
     return mayReadClock || owners.contains(name) ? rewrite(name, bytes, mayReadClock) : null;
   }
 
-  /** Much cheaper than parsing each of a node's 10,000 classes. */
+  /**
+   * Searches the raw class file for signs of a clock call, which is much cheaper than parsing every
+   * class that a node loads.
+   */
   private static boolean mayReadClock(byte[] bytes) {
     String text = new String(bytes, ISO_8859_1);
     return text.contains("currentTimeMillis") || text.contains("()Ljava/time/Instant;");
   }
 
   private byte[] rewrite(String className, byte[] bytes, boolean shiftsClock) {
-    // ASM refuses the classes of a newer JDK, although their instructions are the same.
+    // Lower the class file version during the rewrite. ASM rejects the classes of a newer JDK,
+    // although they use the same instructions.
     ByteBuffer older = ByteBuffer.wrap(bytes.clone());
     short version = older.getShort(VERSION_POSITION);
     older.putShort(VERSION_POSITION, (short) Math.min(version, V17));
@@ -112,7 +117,7 @@ final class FaultHookTransformer implements ClassFileTransformer {
       super.visitMethodInsn(opcode, target, name, descriptor, isInterface);
     }
 
-    /** A method reference, such as {@code System::currentTimeMillis}. */
+    /** Redirects method references to the clock, such as {@code System::currentTimeMillis}. */
     @Override
     public void visitInvokeDynamicInsn(
         String name, String descriptor, Handle bootstrap, Object... arguments) {

@@ -115,7 +115,10 @@ public final class FaultHooks {
     return current == null ? to : current.apply(to);
   }
 
-  /** Akka's own traffic grows with the time that passes, and would hide an extra message. */
+  /**
+   * Counts an actor message. Stream, I/O, remoting and membership messages are ignored, because
+   * their number depends on the elapsed time and would mask a change in Tidemark's own messages.
+   */
   public static void beforeMessage(Object message) {
     String type = message.getClass().getName();
     boolean isAkkas =

@@ -44,8 +44,9 @@ public final class FaultInjectionAgent {
   private FaultInjectionAgent() {}
 
   /**
-   * Writes the agent's jar into the directory, and returns the JVM's option for it. With this
-   * option alone, the agent only counts. This module must be on that JVM's class path.
+   * Writes the agent's jar into the directory, and returns the JVM option that loads it. Without a
+   * fault file as its argument, the agent only counts flushes and messages. This module must be on
+   * that JVM's class path.
    */
   public static String jvmOption(Path directory) {
     Path jar = directory.resolve(JAR).toAbsolutePath();
@@ -76,7 +77,7 @@ public final class FaultInjectionAgent {
   }
 
   /**
-   * @param file has the current faults; null for none
+   * @param file the path of the file that lists the active faults, or null to inject no faults
    */
   public static void premain(String file, Instrumentation jvm)
       throws ClassNotFoundException, UnmodifiableClassException {
@@ -128,7 +129,10 @@ public final class FaultInjectionAgent {
     }
   }
 
-  /** It uses no {@code FileChannel}, which a fault may block. */
+  /**
+   * Writes the answer to a readiness query. It avoids {@code FileChannel}, which an injected disk
+   * fault could block.
+   */
   private static void report(String file, long question) {
     try (OutputStream out = new FileOutputStream(reportOf(file))) {
       out.write((question + " " + isReady() + "\n").getBytes(StandardCharsets.US_ASCII));

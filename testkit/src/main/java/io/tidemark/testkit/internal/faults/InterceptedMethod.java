@@ -102,7 +102,7 @@ enum InterceptedMethod {
   private final String method;
 
   /**
-   * @param method its name, and the start of its descriptor
+   * @param method the method's name, followed by a prefix of its JVM descriptor
    */
   InterceptedMethod(String owner, String method) {
     this.owner = owner;

@@ -30,7 +30,8 @@ public final class NodeFaults {
   private final Map<String, Long> faults = new TreeMap<>();
 
   /**
-   * @param directory for this node alone, and not its storage directory; is created when missing
+   * @param directory where to keep the agent's files. It is created if necessary, and must be
+   *     neither shared with another node nor the node's storage directory
    */
   public NodeFaults(Path directory) {
     this.directory = directory;
@@ -47,16 +48,17 @@ public final class NodeFaults {
     return this;
   }
 
-  /** Makes the process end when this one does. Call it before the process starts. */
+  /** Makes the node's JVM halt when the test's JVM exits. Call it before the node starts. */
   public NodeFaults endingWithThisProcess() {
     begin(List.of(FaultInjectionAgent.PARENT), ProcessHandle.current().pid());
     return this;
   }
 
   /**
-   * Asks the process whether its node is ready.
+   * Asks the agent whether its node is ready.
    *
-   * @return gives the answer once there is one. The process has then applied all earlier faults
+   * @return a supplier to poll, whose result is empty until the agent has answered. By then, the
+   *     agent has applied all faults that were requested before this call
    */
   public synchronized Supplier<Optional<Boolean>> askIfReady() {
     long question = faults.merge(FaultInjectionAgent.QUESTION, 1L, Long::sum);
@@ -77,22 +79,28 @@ public final class NodeFaults {
   }
 
   public List<String> jvmOptions() {
-    // Java would otherwise look a name up only every 30 s.
+    // Shorten the JVM's 30-second DNS cache, which would hide an injected DNS delay.
     return List.of(
         FaultInjectionAgent.jvmOption(directory) + "=" + file, "-Dsun.net.inetaddr.ttl=1");
   }
 
-  /** Each flush takes this much longer. */
+  /** Delays every disk flush by the given duration. */
   public Runnable slowDisk(Duration delay) {
     return begin(List.of(FaultHooks.FLUSH_DELAY_MS), delay.toMillis());
   }
 
-  /** Writes and flushes of each {@code FileChannel} block. Reads work, as from the page cache. */
+  /**
+   * Blocks all writes and flushes through a {@code FileChannel}. Reads still succeed, as if they
+   * came from the page cache.
+   */
   public Runnable hangDisk() {
     return begin(List.of(FaultHooks.DISK_HANGS), 1);
   }
 
-  /** The disk has no usable space, and writes that enlarge a file fail. Deletions do not help. */
+  /**
+   * Makes the disk report no usable space, and fails writes that would enlarge a file. Deleting
+   * files frees no space.
+   */
   public Runnable fillDisk() {
     return begin(List.of(FaultHooks.DISK_IS_FULL), 1);
   }
@@ -107,7 +115,7 @@ public final class NodeFaults {
     return begin(List.of(FaultHooks.DISPATCHER_IS_BLOCKED), 1);
   }
 
-  /** The wall clock jumps, and jumps back at the end. {@code System.nanoTime} stays as it is. */
+  /** Shifts the node's wall clock until the fault ends. {@code System.nanoTime} is not affected. */
   public Runnable shiftClock(Duration shift) {
     return begin(List.of(FaultHooks.CLOCK_SHIFT_MS), shift.toMillis());
   }
@@ -116,8 +124,8 @@ public final class NodeFaults {
    * Holds back all bytes from this node to the other one, whichever of them has opened the
    * connection. Both need {@link #withLinks}.
    *
-   * @param ports on which this node listens
-   * @param otherPorts on which the other one listens
+   * @param ports the ports on which this node listens
+   * @param otherPorts the ports on which the other node listens
    */
   public Runnable cutLink(List<Integer> ports, NodeFaults other, List<Integer> otherPorts) {
     Runnable here = begin(otherPorts.stream().map(ConnectionRelay::cutTo).toList(), 1);
@@ -128,7 +136,7 @@ public final class NodeFaults {
     };
   }
 
-  /** Ends all faults of this process. */
+  /** Ends all faults of the node. */
   public synchronized void heal() {
     faults
         .keySet()

@@ -108,7 +108,10 @@ public record ApplicationLaunchSpec(
     return String.join(File.pathSeparator, entries);
   }
 
-  /** The start of each command: this JVM's program, without a class path. */
+  /**
+   * Returns the path of this JVM's executable and the options common to all nodes, without a class
+   * path.
+   */
   public static List<String> java() {
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -126,10 +129,10 @@ public record ApplicationLaunchSpec(
   }
 
   /**
-   * Settings as JVM options. System properties override the application's settings, whichever file
-   * it loads them from.
+   * Converts settings to system property options, which override the application's configuration
+   * whichever file it is loaded from.
    *
-   * @throws IllegalArgumentException when a system property cannot express a setting
+   * @throws IllegalArgumentException if a system property cannot express a setting
    */
   static List<String> properties(Config settings) {
     List<String> options = new ArrayList<>();
@@ -138,7 +141,8 @@ public record ApplicationLaunchSpec(
   }
 
   private static void add(String path, ConfigValue value, List<String> options) {
-    // Paths quote each key that is not a plain word, but only a dot in a key is a problem.
+    // Check the unquoted keys. A path quotes every key that is not a plain word, but only dots and
+    // equals signs cannot be expressed in a system property's name.
     List<String> keys = ConfigUtil.splitPath(path);
     if (keys.stream().anyMatch(it -> it.contains(".") || it.contains("="))
         || List.of().equals(value.unwrapped())) {

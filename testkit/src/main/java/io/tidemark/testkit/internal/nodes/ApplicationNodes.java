@@ -40,13 +40,16 @@ public final class ApplicationNodes {
 
   private static final int VOTERS = 3;
 
-  /** Akka's exit code for a member that others have removed. */
+  /** The exit code of a node that was downed. */
   private static final int DOWNED = 255;
 
   private final NodeProcesses processes;
   private final List<Integer> ids = new CopyOnWriteArrayList<>();
 
-  /** By node, then in the order of {@link ApplicationLaunchSpec#ports}. */
+  /**
+   * The application's own ports, ordered by node ID and then as in {@link
+   * ApplicationLaunchSpec#ports}.
+   */
   private final List<Integer> ports = new CopyOnWriteArrayList<>();
 
   private final List<NodeFaults> faults = new CopyOnWriteArrayList<>();
@@ -62,7 +65,10 @@ public final class ApplicationNodes {
   public volatile ApplicationLaunchSpec application;
   public volatile TestNodeSettings settings;
 
-  /** If set, it replaces {@link #mayBeDowned}: exactly the downed nodes start again. */
+  /**
+   * Receives the ID of each downed node before it is restarted. If this listener is set, the exit
+   * code decides which nodes are restarted, instead of {@link #mayBeDowned}.
+   */
   public volatile @Nullable IntConsumer onDowned;
 
   public ApplicationNodes(
@@ -151,7 +157,8 @@ public final class ApplicationNodes {
     options.addAll(
         ApplicationLaunchSpec.properties(
             ConfigFactory.parseMap(managedSettings).withFallback(testSettings)));
-    // An oversized array in a handler must fail only its call.
+    // Keep the node running after an OutOfMemoryError, so that a handler that allocates an
+    // oversized array fails only its own request.
     options.add("-XX:-ExitOnOutOfMemoryError");
     options.addAll(application.jvmOptions());
     return options;
@@ -187,7 +194,7 @@ public final class ApplicationNodes {
     return requireNonNull(logs.get(id));
   }
 
-  /** Starts it unless it runs. */
+  /** Starts the node, unless it is already running. */
   public synchronized void start(int id) {
     if (isAlive(id)) {
       return;
@@ -199,7 +206,8 @@ public final class ApplicationNodes {
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start node " + id, e);
     }
-    // Not in the common pool: it reports the exits for which a holder of this lock may wait.
+    // Use a new thread to avoid a deadlock. The common pool reports process exits, so it must not
+    // block on this object's lock, whose holder may be waiting for an exit.
     processes
         .process(id)
         .onExit()
@@ -235,7 +243,7 @@ public final class ApplicationNodes {
     return isAlive(id) && !processes.isPaused(id);
   }
 
-  /** Throws if a process has exited without a reason. */
+  /** Throws if a node has exited unexpectedly and will not be restarted. */
   public synchronized void check() {
     for (int id : ids) {
       if (hasExited(id) && !startsAgain(id)) {
@@ -246,7 +254,7 @@ public final class ApplicationNodes {
     }
   }
 
-  /** Throws if the test has ended the node. */
+  /** Returns the node's process, or throws if the test has killed or stopped the node. */
   public synchronized Process process(int id) {
     Process process = processes.process(id);
     if (process == null) {
@@ -315,7 +323,7 @@ public final class ApplicationNodes {
     return Stream.concat(processes.portsOf(id).stream(), applicationPortsOf(id).stream()).toList();
   }
 
-  /** Kills the processes, and deletes their data. Their logs stay. */
+  /** Kills the nodes and deletes their storage directories, but keeps their console output. */
   public synchronized void wipe(List<Integer> lost) {
     lost.stream().filter(id -> processes.process(id) != null).forEach(this::kill);
     lost.forEach(id -> TestDirectory.delete(processes.dataOf(id)));

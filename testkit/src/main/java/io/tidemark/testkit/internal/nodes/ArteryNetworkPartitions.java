@@ -25,7 +25,7 @@ final class ArteryNetworkPartitions {
 
   private ArteryNetworkPartitions() {}
 
-  /** Drops from now on what one system sends to the other's address, and what comes from there. */
+  /** Makes the actor system drop all messages to and from the given address. */
   static CompletionStage<Object> cut(ActorSystem<?> from, Address to) {
     return set(from, to, Blackhole.getInstance());
   }

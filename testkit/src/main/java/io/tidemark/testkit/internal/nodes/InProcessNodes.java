@@ -61,7 +61,10 @@ public final class InProcessNodes {
   /** The actor systems that the test has started and not yet stopped, by ID. */
   private final Map<Integer, ActorSystem<Void>> running = new ConcurrentHashMap<>();
 
-  /** The start of the application in each node's current actor system. */
+  /**
+   * By node ID, a future that completes when the test's startup functions have run in the node's
+   * current actor system.
+   */
   private final Map<Integer, CompletableFuture<Void>> applications = new ConcurrentHashMap<>();
 
   /**
@@ -71,7 +74,7 @@ public final class InProcessNodes {
   private final Set<NetworkPartition> networkPartitions = new HashSet<>();
 
   /**
-   * @param settings override the test kit's own
+   * @param settings the test's settings, which override the test kit's defaults
    * @param networkFaults whether to enable Artery's test mode, without which {@link #cut} has no
    *     effect
    */
@@ -170,23 +173,29 @@ public final class InProcessNodes {
         .withFallback(defaults());
   }
 
-  /** Without {@code application.conf}, which has the addresses of the application's real nodes. */
+  /**
+   * Loads the default configuration without {@code application.conf}, which may contain the
+   * addresses of the application's real nodes.
+   */
   private static Config defaults() {
     return ConfigFactory.load(ConfigFactory.empty());
   }
 
-  /** One after the other: in parallel, they would wait for each other to load the same classes. */
+  /**
+   * Starts the nodes one after another. Starting them in parallel would gain little, because they
+   * would wait for each other to load the same classes.
+   */
   public void startAll() {
     IntStream.rangeClosed(CLIENT + 1, count()).forEach(this::start);
   }
 
-  /** The client's system, started when it is first asked for: a test may have its own. */
+  /** Returns the client's actor system. It starts on first use, because a test may not need it. */
   public ActorSystem<Void> client() {
     start(CLIENT);
     return get(CLIENT);
   }
 
-  /** Starts it if it does not run. */
+  /** Starts the actor system with this ID, unless it is already running. */
   public void start(int id) {
     synchronized (networkPartitions) {
       running.computeIfAbsent(id, this::create);
@@ -312,7 +321,8 @@ public final class InProcessNodes {
 
   public void stop(int id) {
     ActorSystem<Void> system = remove(id);
-    // The phases never finish if the node has failed, and ends by itself meanwhile.
+    // Wait for termination, not for the shutdown phases, which never complete if the node fails and
+    // terminates by itself meanwhile.
     CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.jvmExitReason());
     await(ForeignStages.detachInline(system.getWhenTerminated()));
   }

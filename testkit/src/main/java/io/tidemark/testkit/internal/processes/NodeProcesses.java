@@ -35,12 +35,12 @@ public final class NodeProcesses implements AutoCloseable {
   /**
    * Describes the Java command that starts a node.
    *
-   * @param java the command up to the options of a single node, with the class path
-   * @param main the command line's class, or an application's
-   * @param jvm the options of a node's JVM, by its id
+   * @param java the executable and the JVM options that all nodes share
+   * @param main the main class of Tidemark's command line or of an application
+   * @param jvm returns the additional JVM options for a node ID
    */
   public record Launch(List<String> java, Class<?> main, IntFunction<List<String>> jvm) {
-    /** With this process's class path. */
+    /** Uses this JVM's executable and class path. */
     public Launch(Class<?> main, IntFunction<List<String>> jvm) {
       this(javaOfThisProcess(), main, jvm);
     }
@@ -49,7 +49,10 @@ public final class NodeProcesses implements AutoCloseable {
   private final Path dir;
   private final Launch launch;
 
-  /** By node: the actor system's, Kafka's, the management port, and each {@link PortKind}. */
+  /**
+   * One list of ports per node, in this order: remoting, Kafka, management, and each {@link
+   * PortKind}.
+   */
   private final List<List<Integer>> ports = new CopyOnWriteArrayList<>();
 
   /** The processes that were started and not deliberately stopped, by node ID. */
@@ -67,7 +70,7 @@ public final class NodeProcesses implements AutoCloseable {
     IntStream.range(0, count).forEach(it -> add());
   }
 
-  /** Finds the ports of one more node, and returns its id. */
+  /** Adds a node with free ports, without starting it, and returns its ID. */
   public synchronized int add() {
     ports.add(FreePorts.find(3 + PortKind.values().length));
     return count();
@@ -77,8 +80,7 @@ public final class NodeProcesses implements AutoCloseable {
     return ports.get(id - 1).get(0);
   }
 
-  /** One of a node's ports beside its actor system's. */
-  @SuppressWarnings("EnumOrdinal") // Only an index within this process.
+  @SuppressWarnings("EnumOrdinal") // The ordinal is never stored or sent.
   public int portOf(int id, PortKind port) {
     return ports.get(id - 1).get(3 + port.ordinal());
   }
@@ -137,7 +139,10 @@ public final class NodeProcesses implements AutoCloseable {
     return "127.0.0.1:" + httpPortOf(id);
   }
 
-  /** A node may be in service before its management port is open. True without such ports. */
+  /**
+   * Returns whether all management ports accept connections, or true if they are disabled. This
+   * needs its own check, because a node can be in service before its management port is open.
+   */
   public boolean acceptHttp() {
     synchronized (this) {
       if (!http) {
@@ -148,7 +153,7 @@ public final class NodeProcesses implements AutoCloseable {
   }
 
   /** Returns whether a port of the loopback address accepts connections. */
-  @SuppressWarnings("AddressSelection") // It is an address, not a name.
+  @SuppressWarnings("AddressSelection") // A literal IP address needs no lookup.
   public static boolean accepts(int port) {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress("127.0.0.1", port), CONNECT_MILLIS);
@@ -169,9 +174,9 @@ public final class NodeProcesses implements AutoCloseable {
   }
 
   /**
-   * Starts a node of the command line.
+   * Starts a standalone node with the command line's {@code node} command.
    *
-   * @throws IllegalStateException when all were closed meanwhile
+   * @throws IllegalStateException if the cluster has been closed
    */
   public synchronized void start(int id) throws IOException {
     List<String> node =
@@ -221,7 +226,10 @@ public final class NodeProcesses implements AutoCloseable {
             .start());
   }
 
-  /** Nodes with this process's class path can start from its class archive, too. */
+  /**
+   * Returns a Java command with this JVM's class path. It passes on any class data sharing archive,
+   * so that the nodes start faster.
+   */
   private static List<String> javaOfThisProcess() {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -245,7 +253,7 @@ public final class NodeProcesses implements AutoCloseable {
     return jvmOptions != null && COLLECTOR.matcher(jvmOptions).find();
   }
 
-  /** The process of a node that should run. */
+  /** Returns the node's process, or null if it was never started or was deliberately stopped. */
   public synchronized Process process(int id) {
     return processes.get(id);
   }
@@ -262,14 +270,17 @@ public final class NodeProcesses implements AutoCloseable {
     beginStop(id).waitFor();
   }
 
-  /** SIGTERM, without waiting. Returns the process, which the caller must see to its end. */
+  /**
+   * Sends SIGTERM and returns the process without waiting. This class no longer tracks the process,
+   * so the caller must ensure that it exits.
+   */
   public Process beginStop(int id) {
     Process process = remove(id);
     process.destroy();
     return process;
   }
 
-  /** SIGSTOP: the process stands still until {@link #resume}, or until this process ends. */
+  /** Suspends the node with SIGSTOP until {@link #resume} is called or this JVM exits. */
   public synchronized void pause(int id) throws IOException {
     Process node = process(id);
     if (!isPaused(id)) {

@@ -18,7 +18,7 @@ final class ProcessPause {
   private final Process held;
   private final Process shell;
 
-  /** Returns when the signal is sent. */
+  /** Suspends the process, and returns once SIGSTOP has been sent. */
   ProcessPause(Process process) throws IOException {
     held = process;
     shell = new ProcessBuilder("sh", "-c", SCRIPT, String.valueOf(process.pid())).start();

@@ -100,7 +100,10 @@ public final class SampleFile {
     return lines;
   }
 
-  /** Returns the keys of the lines. */
+  /**
+   * Checks every line with the current code, and returns keys for the versions and classes that the
+   * file already covers.
+   */
   private static Set<String> verify(
       Path file, List<String> lines, Map<String, SampleReader<?>> readers) {
     Set<String> known = new HashSet<>();

@@ -31,7 +31,10 @@ public final class SampleRecorder<S> {
       return kind + ' ' + classNames();
     }
 
-    /** A result contains two values: the request and its outcome. */
+    /**
+     * Returns the sample's class names. The result of an external call has two, for the request and
+     * for its outcome.
+     */
     String classNames() {
       return ResultCommand.isOne(payload)
           ? payload.type() + ' ' + ResultCommand.of(payload).reply().type()

@@ -96,7 +96,9 @@ record CheckedMachineLogic<S>(
     return checks.apply(state, event);
   }
 
-  /** A query without a type returns the whole state. */
+  /**
+   * Runs a query. The simulation uses a query with an empty type name to get a dump of the state.
+   */
   @Override
   public Payload query(S state, Payload query) {
     if (!query.type().isEmpty()) {

@@ -34,7 +34,10 @@ final class ExternalCallStubs {
   private final Supplier<ExternalCalls> testStubs;
   private final Map<ReleaseUnderTest<?>, MachineTypeLogic<?>> logics = new HashMap<>();
 
-  /** Any thread may complete a stage, but only the test's may touch the machines. */
+  /**
+   * Hands the stubs' results to the test's thread. Any thread may complete a stub's stage, but the
+   * simulation is not thread-safe.
+   */
   private final Queue<Runnable> completed = new ConcurrentLinkedQueue<>();
 
   private ExternalCalls current;
@@ -58,7 +61,7 @@ final class ExternalCallStubs {
     return logicOf(release).callClassOf(request);
   }
 
-  /** Returns the action that cancels the stub's stage. */
+  /** Schedules one attempt of an external call, and returns the action that cancels it. */
   Runnable attempt(
       ReleaseUnderTest<?> release,
       ExternalCallAction call,
@@ -108,7 +111,7 @@ final class ExternalCallStubs {
     transmit(() -> outcome.accept(reply, failure));
   }
 
-  /** Sends the results of the stages that have completed. */
+  /** Schedules the delivery of all results that the stubs have produced since the last call. */
   void collect() {
     while (!completed.isEmpty()) {
       completed.remove().run();

@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 final class HandlerChecks<S> {
   private static final int MAX_REPEATED = 20;
 
-  /** The timers that were started, by each release. */
+  /** All timers that handlers have started. In an upgrade test, both releases share this list. */
   final List<MachineLogic.Timer> timers;
 
   final MachineTypeLogic<S> logic;
@@ -48,7 +48,7 @@ final class HandlerChecks<S> {
    */
   private final HandlerChecks<?> newer;
 
-  /** The contents of each state when it was first seen. */
+  /** A dump of each state object from when it was first seen, for detecting later mutation. */
   private final IdentityHashMap<S, String> contents = new IdentityHashMap<>();
 
   /** A sample of events to apply again later, each with a state to which it was applied. */
@@ -173,7 +173,10 @@ final class HandlerChecks<S> {
     return after;
   }
 
-  /** Nodes evaluate a condition only after events, so it must depend on nothing but the state. */
+  /**
+   * Evaluates a list's condition, and fails the test if the same state gave another result before.
+   * Nodes evaluate conditions only after events, so any other input would leave the list stale.
+   */
   boolean isListed(String list, S state) {
     String name = "The condition of the list '" + list + "'";
     String before = contentsOf(state);

@@ -39,7 +39,10 @@ public final class IterationOrderAgent implements ClassFileTransformer {
   private static final byte GETSTATIC = (byte) 0xB2;
   private static final byte INVOKESTATIC = (byte) 0xB8;
 
-  /** The sizes of a class file's constants by their tags (JVMS 4.4), without a text's bytes. */
+  /**
+   * The size in bytes of each kind of constant pool entry, indexed by tag (JVMS 4.4). For a UTF-8
+   * entry, the string's length must be added.
+   */
   private static final int[] SIZES = {
     0, 3, 0, 5, 5, 9, 9, 3, 3, 5, 5, 5, 5, 0, 0, 4, 3, 5, 5, 3, 3
   };
@@ -51,7 +54,10 @@ public final class IterationOrderAgent implements ClassFileTransformer {
 
   private IterationOrderAgent() {}
 
-  /** Gets a process ID and the agent's jar. A JVM may not attach to itself. */
+  /**
+   * Loads the agent into the test's JVM, given its process ID and the agent's jar. This runs in a
+   * separate process, because a JVM may not attach to itself.
+   */
   public static void main(String[] arguments) throws Exception {
     VirtualMachine target = VirtualMachine.attach(arguments[0]);
     target.loadAgent(arguments[1]);
@@ -93,7 +99,10 @@ public final class IterationOrderAgent implements ClassFileTransformer {
     return field.get(null);
   }
 
-  /** Runs the code from a table's start and from its middle, in both directions. */
+  /**
+   * Runs the code four times, with iteration starting at the beginning or the middle of each
+   * collection's hash table, and going forwards or backwards.
+   */
   public static synchronized void inEachOrder(Runnable code) {
     thread = Thread.currentThread();
     try {
@@ -125,7 +134,10 @@ public final class IterationOrderAgent implements ClassFileTransformer {
     }
   }
 
-  /** Both instructions have the same length and the same effect on the stack, so nothing moves. */
+  /**
+   * Rewrites a class file so that each read of the static field calls a method of this agent
+   * instead. Both instructions have the same length and stack effect, so no jump offsets change.
+   */
   private static byte[] redirect(byte[] bytes, String field, String method, String signature)
       throws IOException {
     byte[] copy = bytes.clone();
@@ -162,7 +174,7 @@ public final class IterationOrderAgent implements ClassFileTransformer {
     }
   }
 
-  /** Where each constant begins, and where the last one ends. */
+  /** Returns the byte position of each constant pool entry, followed by the end of the pool. */
   private static int[] constantsOf(ByteBuffer file) {
     int[] starts = new int[file.getChar(POOL_COUNT_AT) + 1];
     int index = 1;
@@ -176,7 +188,10 @@ public final class IterationOrderAgent implements ClassFileTransformer {
     return starts;
   }
 
-  /** Empty unless that constant names a field. */
+  /**
+   * Returns the name of the field to which a constant pool entry refers, or an empty string if the
+   * entry is not a field reference.
+   */
   private static String fieldOf(ByteBuffer file, int[] starts, int index) {
     if (index >= starts.length - 1 || file.get(starts[index]) != FIELD) {
       return "";

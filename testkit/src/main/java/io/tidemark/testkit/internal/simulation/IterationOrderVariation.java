@@ -26,11 +26,14 @@ import java.util.jar.Manifest;
  * allows no agents, it logs a warning, and the check is skipped.
  */
 final class IterationOrderVariation {
-  /** A class literal would load it with the wrong loader. */
+  /**
+   * The agent's class name. A class literal would load the agent with the application's class
+   * loader instead of the bootstrap class loader.
+   */
   private static final String AGENT =
       IterationOrderVariation.class.getPackageName() + ".IterationOrderAgent";
 
-  /** Null in a JVM that allows no agent. */
+  /** The agent's method that varies the order, or null if the agent could not be attached. */
   private static final Method IN_EACH_ORDER = install();
 
   private IterationOrderVariation() {}

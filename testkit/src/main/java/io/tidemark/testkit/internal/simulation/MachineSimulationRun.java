@@ -33,16 +33,19 @@ import java.util.function.UnaryOperator;
 final class MachineSimulationRun<S> {
   private static final String ID = "machine-1";
 
-  /** Twice the time in which the commands are sent. */
+  /**
+   * The sum of the maximum delays between a run's commands. The delays are random, so sending takes
+   * about half as long.
+   */
   private static final int SPREAD_MS = 3_000;
 
   private final VirtualTime time;
   private final HandlerChecks<S> checks;
 
-  /** Null with only one release. */
+  /** The checks of the older release, or null unless this is an upgrade test. */
   private final HandlerChecks<?> older;
 
-  /** The code of each node and its caller. */
+  /** By node ID, the release that the node and its client currently run. */
   private final Map<Integer, HandlerChecks<?>> deployed = new HashMap<>();
 
   private final ModelCluster cluster;
@@ -55,10 +58,11 @@ final class MachineSimulationRun<S> {
     checks = new HandlerChecks<>(time, release, null);
     older = before == null ? null : new HandlerChecks<>(time, before, checks);
     ModelPartition.NODES.forEach(it -> deployed.put(it, older == null ? checks : older));
-    // Small sizes cause snapshots, also in chunks, after a few commands.
+    // Use small sizes, so that a few commands are enough to cause snapshots, including chunked
+    // ones.
     int snapshotBytes = 1 + time.random.nextInt(300);
     int chunkBytes = time.random.nextBoolean() ? 64 : 64 << 10;
-    // Handlers see each lower version while a node with older code is still running.
+    // Sometimes use a lower schema version, as handlers see it while a node still runs older code.
     int versionsBehind =
         older != null || time.random.nextBoolean()
             ? 0
@@ -85,7 +89,7 @@ final class MachineSimulationRun<S> {
   void run(int commands) {
     BooleanSupplier isSending = () -> sent < commands;
     time.after(0, () -> checks.query(checks.logic.empty()));
-    // Replicas need seconds to agree on a version.
+    // Run longer if the type has several versions, because replicas need seconds to agree on one.
     int spreadMs = checks.logic.settings().version() > 1 ? 3 * SPREAD_MS : SPREAD_MS;
     time.repeat(spreadMs / commands, isSending, this::send);
     time.repeat(1_500, isSending, this::skipToTimer);
@@ -190,7 +194,8 @@ final class MachineSimulationRun<S> {
       return;
     }
     if (older != null) {
-      // The empty state may have changed. The checks have compared the releases event by event.
+      // Skip the replay in an upgrade test, because the releases may have different empty states.
+      // Their results have already been compared for each event.
       return;
     }
     Map<String, S> states = new HashMap<>();

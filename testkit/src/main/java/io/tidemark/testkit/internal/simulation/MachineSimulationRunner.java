@@ -19,7 +19,7 @@ public final class MachineSimulationRunner<S> {
   private final ReleaseUnderTest<?> older;
 
   /**
-   * @param older null for none
+   * @param older the older release of an upgrade test, or null
    */
   public MachineSimulationRunner(MachineSpec<S> spec, MachineSpec<?> older) {
     this.release = new ReleaseUnderTest<>(spec);
@@ -53,10 +53,14 @@ public final class MachineSimulationRunner<S> {
     return seed % 20 == 0 ? 150 : 30;
   }
 
-  /** Runs new seeds, or the one in {@link #SEED}. Adds the seed and its steps to a failure. */
+  /**
+   * Runs the test with fresh seeds, or only with the seed in the system property {@link #SEED}. A
+   * failure is rethrown with its seed and the last steps of its run.
+   */
   public static void forEachSeed(String what, int seeds, ObjLongConsumer<VirtualTime> run) {
     String only = System.getProperty(SEED);
-    // The short histories come first, because they are easier to read.
+    // Start just after a multiple of 1,000, so that short runs come first. Their failures are
+    // easier to read.
     long first =
         only == null
             ? ThreadLocalRandom.current().nextLong(1L << 30) * 1_000 + 1

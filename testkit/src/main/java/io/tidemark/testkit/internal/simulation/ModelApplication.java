@@ -77,9 +77,10 @@ public final class ModelApplication {
   }
 
   /**
-   * Prepares the codecs once for all runs.
+   * Returns a factory for simulations, which share their codecs instead of rebuilding them per run.
    *
-   * @param system null for JSON only
+   * @param system provides the application's serializers, or is null if all classes use the
+   *     built-in JSON serialization
    */
   public static BiFunction<VirtualTime, Supplier<ExternalCalls>, ModelApplication> factory(
       List<MachineType<?, ?>> types, @Nullable ActorSystem<?> system) {
@@ -121,13 +122,16 @@ public final class ModelApplication {
     return Instant.ofEpochMilli(ModelNode.START_MS + time.now() / MS);
   }
 
-  /** Returns whether no message or call is pending. */
+  /** Runs the pending work, and returns true unless an external call is still pending. */
   public boolean settle() {
     jumpWhile(() -> !time.isCalm && hasCalls());
     return !hasCalls();
   }
 
-  /** Ends a simulation. */
+  /**
+   * Runs the remaining timers and external calls at the end of a simulation, and then checks that
+   * the handlers are deterministic.
+   */
   public void finish() {
     jumpWhile(this::hasWork);
     if (hasCalls() && !settle()) {
@@ -190,13 +194,15 @@ public final class ModelApplication {
           "duration = " + duration + "; allowed: from zero, and 100 years in all");
     }
     runUntilIdle();
-    // The runtime rounds the end of a delay up.
+    // Add a millisecond because the runtime rounds deadlines up. A timer set for exactly this
+    // duration would otherwise not fire.
     long endMs = time.now() / MS + duration.toMillis() + 1;
     for (long retryMs = 100; time.now() / MS < endMs; ) {
       long ms = Math.max(1, Math.min(endMs - time.now() / MS, msToNextTimer()));
       boolean retries = hasCalls() && retryMs < ms;
       jump(retries ? retryMs : ms);
-      // A call that fails for a month would otherwise get 40,000 attempts.
+      // Lengthen the jumps between retries, so that an external call that fails for a month is not
+      // attempted 40,000 times.
       retryMs = retries ? retryMs + retryMs / 16 : 100;
       runUntilIdle();
     }
@@ -227,7 +233,10 @@ public final class ModelApplication {
         .orElse(Long.MAX_VALUE);
   }
 
-  /** Afterwards, only the time or a stub can cause more work. */
+  /**
+   * Runs the simulation until only a clock jump or a stub's result can cause more work. Fails if
+   * anything other than an external call is parked.
+   */
   private void runUntilIdle() {
     stubs.collect();
     leaders().forEach(ModelNode::tickNow);
@@ -275,7 +284,10 @@ public final class ModelApplication {
     return leaders().flatMap(it -> it.machines.parkedWork().stream());
   }
 
-  /** Failed steps come first, because a failing call is often what a test intends. */
+  /**
+   * Describes the parked work for a failure message. External calls come last, because a test often
+   * makes them fail on purpose.
+   */
   private String parked() {
     return parkedWork()
         .sorted(Comparator.comparing(ParkedWorkEntry::isExternalCall))
@@ -284,7 +296,7 @@ public final class ModelApplication {
         .collect(Collectors.joining("; "));
   }
 
-  /** The first states of each type, each on a new line. */
+  /** Describes a limited number of states per type for a failure message, one per line. */
   public String describe() {
     StringBuilder text = new StringBuilder();
     for (var type : types.entrySet()) {

@@ -38,7 +38,10 @@ public final class ModelCluster {
   private static final long CALL_NANOS = 30_000 * MS;
   private static final int MAX_BATCH_BYTES = 1 << 20;
 
-  /** A long chain of messages must still end within the time limit of a run. */
+  /**
+   * Limits how many message deliveries get a long delay, so that a long chain of messages still
+   * completes within the time limit of a run.
+   */
   private static final int MAX_SLOW_DELIVERIES = 3;
 
   final ModelPartition partition;
@@ -53,7 +56,8 @@ public final class ModelCluster {
   private int slowDeliveries;
 
   /**
-   * @param logicOfNode by the node's ID, from 1; asked at each start
+   * @param logicOfNode returns the handlers for a node ID, starting at 1. It is called again after
+   *     each restart, so that a node can change its release
    */
   public ModelCluster(VirtualTime time, IntFunction<MachineLogic<?>> logicOfNode) {
     this(
@@ -89,7 +93,7 @@ public final class ModelCluster {
     time.step(() -> clusters.size() == 1 ? text : name + ": " + text);
   }
 
-  /** Starts no further fault. The current ones end by themselves. */
+  /** Stops injecting faults. Crashed and isolated nodes still recover at their scheduled times. */
   public void heal() {
     hasFaults = false;
   }
@@ -98,7 +102,10 @@ public final class ModelCluster {
     return nodes.get(id - 1);
   }
 
-  /** A node that is down starts later by itself. */
+  /**
+   * Restarts a running node. A node that is down is skipped, because its restart is already
+   * scheduled.
+   */
   void restart(int id) {
     ModelNode node = node(id);
     if (node.isUp()) {
@@ -209,7 +216,10 @@ public final class ModelCluster {
       time.within(happens(10) ? 100 : 5, this::commit);
     }
 
-    /** A leader that is not healthy commits nothing, and is replaced soon. */
+    /**
+     * Commits the pending appends, unless the leader is down or isolated. In that case, the
+     * upcoming election decides whether they survive.
+     */
     private void commit() {
       if (leader().isHealthy()) {
         partition.commit();
@@ -253,7 +263,7 @@ public final class ModelCluster {
     private boolean isTicking;
 
     /**
-     * @param node its reads go there
+     * @param node the ID of the node that should serve this client's reads
      */
     public Caller(int node) {
       core =
@@ -263,13 +273,14 @@ public final class ModelCluster {
               new Port());
     }
 
-    /** The number of its calls without a result. */
+    /** Returns the number of this client's requests that have not completed. */
     public int waiting() {
       return waiting;
     }
 
     /**
-     * @param result gets the reply and its position, or null and −1 when the call has timed out
+     * @param result receives the reply and its log position, or null and −1 if the request has
+     *     failed or timed out
      */
     public void call(
         SessionRequest.Kind kind, MachineCall call, ObjLongConsumer<MachineReply> result) {

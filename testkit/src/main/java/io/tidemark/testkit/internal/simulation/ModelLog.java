@@ -45,7 +45,10 @@ final class ModelLog {
     return from(offset).findFirst().orElse(null);
   }
 
-  /** Most reads are near the end. */
+  /**
+   * Returns the batches from the offset on. It searches backwards, because most reads are near the
+   * end of the log.
+   */
   private Stream<RecordBatch> from(long offset) {
     int first = batches.size();
     while (first > 0 && batches.get(first - 1).nextOffset() > offset) {
@@ -54,7 +57,7 @@ final class ModelLog {
     return batches.subList(first, batches.size()).stream();
   }
 
-  /** Removes each record that a later one replaces. */
+  /** Removes the superseded records below the compaction limit. */
   void compact() {
     Map<ByteBuffer, Long> keepFrom = new HashMap<>();
     List<RecordBatch> old =

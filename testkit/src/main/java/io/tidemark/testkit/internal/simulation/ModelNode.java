@@ -41,7 +41,10 @@ final class ModelNode {
   private static final int MAX_SKEW_MS = 200;
   private static final int MIN_TICK_MS = 50;
 
-  /** An idle standby ticks seldom, and no input shortens a tick here. */
+  /**
+   * Caps the tick interval. An idle standby asks for long intervals, and this simulation does not
+   * bring the next tick forward when new work arrives.
+   */
   private static final int MAX_TICK_MS = 250;
 
   /** The simulated network, through which a node appends records and reaches other nodes. */
@@ -55,10 +58,13 @@ final class ModelNode {
   final int id;
   final ModelLog log = new ModelLog();
 
-  /** Clients still reach a node that is cut off from the others. */
+  /** Whether a network partition isolates this node from the others. Clients can still reach it. */
   boolean isCutOff;
 
-  /** Null before the first tick of a process. */
+  /**
+   * The status that the standby last reported, or null if it has reported none since the node
+   * started or crashed.
+   */
   StandbyStatus status;
 
   /**
@@ -121,7 +127,10 @@ final class ModelNode {
     return machines;
   }
 
-  /** Returns whether it leads, has applied all that it has written, and awaits no own step. */
+  /**
+   * Returns whether this node is the leader, has applied all its writes, and has no pending
+   * response or standby deadline.
+   */
   boolean leadsIdly() {
     return isHealthy()
         && responsesInFlight == 0
@@ -173,7 +182,10 @@ final class ModelNode {
     input(process, it -> it.asked(request, answer));
   }
 
-  /** An input for a process that has crashed is dropped. */
+  /**
+   * Passes an input to the standby, and performs the resulting effects. An input for a standby that
+   * has since crashed is dropped.
+   */
   private void input(Standby standby, Function<Standby, List<CoordinatorRuntimeEffect>> input) {
     if (standby != null && standby == process) {
       input

@@ -93,7 +93,10 @@ final class ModelPartition {
     }
   }
 
-  /** A batch begins with its offset, which its checksum does not cover. */
+  /**
+   * Commits a batch and returns its base offset. The offset can simply be written into the batch's
+   * first field, which the checksum does not cover.
+   */
   private long add(Append append) {
     long offset = end();
     ByteBuffer batch = append.request().batches();
@@ -106,7 +109,9 @@ final class ModelPartition {
     return appends.isEmpty() && end() == offset;
   }
 
-  /** Passes each committed event in this range of offsets, with its machine's ID. */
+  /**
+   * Passes each committed event in the offset range to the callback, with its state machine's ID.
+   */
   void replay(long from, long until, BiConsumer<String, Payload> events) {
     for (RecordBatch batch : committed) {
       if (batch.nextOffset() > from) {

@@ -55,7 +55,10 @@ public final class ObjectDump {
     return of(value, ValueConverters.NONE);
   }
 
-  /** Shows the stored form of converted classes, whose fields may be caches. */
+  /**
+   * Renders a value, using the converted form of classes that have a converter. Their raw fields
+   * may be caches, which would make equal values look different.
+   */
   static String of(Object value, ValueConverters converters) {
     return new ObjectDump(converters).text(value);
   }
@@ -79,7 +82,10 @@ public final class ObjectDump {
     return text;
   }
 
-  /** Equal collections of Scala may have different classes, and another order. */
+  /**
+   * Converts Scala's containers to Java collections. Equal Scala collections can differ in class
+   * and iteration order, which must not affect the text.
+   */
   private static Object withoutScala(Object value) {
     if (value instanceof scala.collection.Map<?, ?> map) {
       return CollectionConverters.asJava(map);
@@ -128,7 +134,10 @@ public final class ObjectDump {
     return parts.toString();
   }
 
-  /** Their fields are hidden, are caches, or lead to a whole actor system. */
+  /**
+   * Returns whether a class is rendered with its own text instead of by reflection. The fields of
+   * these libraries' classes may be inaccessible, be caches, or refer to a whole actor system.
+   */
   private static boolean isOfLibrary(String name) {
     return name.startsWith("java.") || name.startsWith("scala.") || name.startsWith("akka.");
   }

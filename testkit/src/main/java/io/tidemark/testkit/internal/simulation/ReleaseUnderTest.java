@@ -35,15 +35,18 @@ final class ReleaseUnderTest<S> {
   final MachineSpec<S> spec;
   final MachineTypeLogic<S> logic;
 
-  /** A rule that no call reaches cannot fail. */
+  /**
+   * The rules that no command or query has exercised yet, and that would pass without checking
+   * anything.
+   */
   final Set<MachineSpec.Rule<S>> unusedRules;
 
   private final CodecContext codec;
   private final List<?> plainQueries;
 
   /**
-   * Kept between runs, because one run can be so short that a handler that reads the system clock
-   * always sees the same time.
+   * The first result of applying each event to each state. It is kept between runs, because one run
+   * can be so short that a handler that reads the system clock always sees the same time.
    */
   private final Map<Input, String> results = new HashMap<>();
 
@@ -97,7 +100,10 @@ final class ReleaseUnderTest<S> {
     return spec.queries() == null ? plainQueries : List.of(spec.queries().apply(random));
   }
 
-  /** Returns the first result of this event in this state. */
+  /**
+   * Returns the result that was first recorded for this state and event. If there is none, records
+   * and returns the given result.
+   */
   String firstResult(String state, Payload event, String result) {
     if (resultChars > MAX_RESULT_CHARS) {
       results.clear();

@@ -39,7 +39,10 @@ final class ThreadLocalTimeZone extends TimeZone {
     return Thread.currentThread().equals(thread) ? override : original;
   }
 
-  /** The JDK clones the default when it is set, and whenever it is read. */
+  /**
+   * Returns a copy of the calling thread's zone, because the JDK clones the default zone on every
+   * read. The JDK also clones a zone when it is installed, and must then get this instance itself.
+   */
   @Override
   public Object clone() {
     return current() == null ? this : current().clone();

@@ -50,11 +50,11 @@ public final class VirtualTime {
 
   public VirtualTime(long seed, boolean isCalm) {
     this.isCalm = isCalm;
-    // The first numbers of Random are alike for neighbouring seeds.
+    // Scramble the seed, because Random starts with similar values for consecutive seeds.
     random = new Random(new SplittableRandom(seed).nextLong());
   }
 
-  /** In nanoseconds. */
+  /** Returns the virtual time since the start of the run, in nanoseconds. */
   public long now() {
     return now;
   }
@@ -80,7 +80,10 @@ public final class VirtualTime {
         });
   }
 
-  /** All clocks advance, as if each process were paused. Later events keep their distances. */
+  /**
+   * Advances the clock as if all processes had been paused. Scheduled actions are postponed by the
+   * same amount.
+   */
   void skip(long nanos) {
     List<Event> waiting = List.copyOf(events);
     events.clear();
@@ -117,13 +120,16 @@ public final class VirtualTime {
   void requireNoFailure() {
     if (failure != null) {
       AssertionError first = failure;
-      // A test may expect it, and continue.
+      // Clear the failure, because the test may expect it and continue to use the kit.
       failure = null;
       throw first;
     }
   }
 
-  /** Ends the run after this event. It does not throw, because the runtime would catch that. */
+  /**
+   * Records a failure, which ends the run after the current action. It does not throw, because the
+   * state machine runtime would catch the exception.
+   */
   public void fail(String what, Throwable cause) {
     if (failure == null) {
       step(() -> "FAILURE");

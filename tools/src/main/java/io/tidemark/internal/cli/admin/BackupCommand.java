@@ -77,7 +77,7 @@ public final class BackupCommand implements Callable<Integer> {
 
   private static int print(BackupCheck check) {
     check.problems().forEach(it -> EscapingPrinter.out().println(it));
-    // A script that checks a mistyped directory must not report success.
+    // An empty store counts as a failure, so that verifying a mistyped directory does not succeed.
     boolean isSound = check.problems().isEmpty() && check.backups() > 0;
     String verdict = check.problems().isEmpty() ? "the store has no backup" : "SOME ARE DAMAGED";
     EscapingPrinter.out()

@@ -43,7 +43,7 @@ public final class BackupTaskClient {
   private boolean hasAnswered;
 
   /**
-   * @param check null unless the task was a check
+   * @param check the result of a verification, or null for other tasks
    */
   record Result(List<Backup> backups, BackupCheck check) {}
 
@@ -51,7 +51,10 @@ public final class BackupTaskClient {
     this.api = api;
   }
 
-  /** The nodes have other working directories, so they need a directory's absolute path. */
+  /**
+   * Makes a directory path absolute, because the nodes have different working directories. URLs are
+   * returned unchanged.
+   */
   public static String absolute(String url) {
     boolean isPath = !url.isEmpty() && !url.matches("[A-Za-z][A-Za-z0-9+.-]+:.*");
     return isPath ? Path.of(url).toAbsolutePath().normalize().toString() : url;
@@ -60,7 +63,8 @@ public final class BackupTaskClient {
   Result run(String method, String call, Map<String, String> parameters)
       throws IOException, InterruptedException {
     Map<String, String> all = new TreeMap<>(parameters);
-    // Chosen here, so that a request whose answer was lost starts no second task.
+    // The client chooses the task ID, so that a retry after a lost response cannot start a second
+    // task.
     all.put("task", UUID.randomUUID().toString());
     List<Backup> backups = new ArrayList<>();
     try {

@@ -55,7 +55,7 @@ final class DashboardApiClient {
     return at;
   }
 
-  /** Adds the address, and what to check, to a failure of the connection. */
+  /** Wraps a connection failure in an error that names the address and says what to check. */
   IOException noAnswer(IOException cause) {
     String reason = cause instanceof UnknownHostException ? "unknown host" : cause.getMessage();
     return new IOException(
@@ -129,7 +129,10 @@ final class DashboardApiClient {
     }
   }
 
-  /** Makes a call that may wait for machines, and returns one field of its answer. */
+  /**
+   * Sends a request with the longer timeout that state machine operations need, and returns one
+   * field of the response.
+   */
   JsonNode call(String method, String call, String field) throws IOException {
     return request(method, call, field).get(field);
   }

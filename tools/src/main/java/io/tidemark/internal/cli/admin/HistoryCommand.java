@@ -69,7 +69,7 @@ public final class HistoryCommand implements Callable<Integer> {
       EscapingPrinter.out().println(entry);
       return;
     }
-    // An event may have any characters, also those that control a terminal.
+    // The line is printed with escaping, because an event may contain terminal control characters.
     String line =
         "%s%s  %s  %s %s"
             .formatted(

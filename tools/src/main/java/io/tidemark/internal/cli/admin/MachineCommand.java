@@ -150,7 +150,10 @@ public final class MachineCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** Ignoring an option could make a discard affect more work than the operator has meant. */
+  /**
+   * Rejects conflicting or incomplete options. Silently ignoring one could discard more work than
+   * the operator intended.
+   */
   private void checkOptions(boolean changesKeys) {
     long forOne = countTrue(changesKeys, !command.isEmpty());
     long forType = countTrue(!cause.isEmpty(), !receiver.isEmpty(), !list.isEmpty(), describe);
@@ -189,7 +192,7 @@ public final class MachineCommand implements Callable<Integer> {
         cursor = page.get("next").asText();
       } while (!cursor.isEmpty());
     } finally {
-      // After a failure, too, the operator must learn that the earlier pages were changed.
+      // Print the count even after a failure, because the earlier pages have already been changed.
       EscapingPrinter.out()
           .printf(
               "%s %s with cause %s%n",
@@ -258,7 +261,10 @@ public final class MachineCommand implements Callable<Integer> {
         new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
   }
 
-  /** The cursor of a list is an ID that a client has chosen, so it is quoted for the shell. */
+  /**
+   * Prints the option for the next page. The cursor is quoted to prevent shell injection, because a
+   * list's cursor is a state machine ID that a client has chosen.
+   */
   private static void printCursor(JsonNode next) {
     if (!next.asText().isEmpty()) {
       EscapingPrinter.err()
@@ -274,7 +280,9 @@ public final class MachineCommand implements Callable<Integer> {
     return "%s?type=%s&id=%s".formatted(name, encode(type), encode(id));
   }
 
-  /** Returns how many of the keys were not found. */
+  /**
+   * Retries or discards the parked work with these keys, and returns how many keys were not found.
+   */
   private int change(String method, String[] keys, String done) throws IOException {
     int missing = 0;
     for (String key : keys) {

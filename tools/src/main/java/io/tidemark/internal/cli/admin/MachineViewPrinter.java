@@ -85,7 +85,9 @@ final class MachineViewPrinter {
     return ms < 0 ? "" : label + Instant.ofEpochMilli(ms);
   }
 
-  /** IDs, values and reasons may have any characters, also those that control a terminal. */
+  /**
+   * Prints with escaping, because IDs, values and reasons may contain terminal control characters.
+   */
   private static void print(String line) {
     EscapingPrinter.out().println(line);
   }

@@ -158,7 +158,10 @@ public final class RestoreCommand implements Callable<Integer> {
     accepted.forEach(it -> EscapingPrinter.out().println("  " + it));
   }
 
-  /** A time without a zone could silently restore the wrong hour. */
+  /**
+   * Parses the restore time. It requires a zone offset, because guessing the zone could silently
+   * select the wrong backup.
+   */
   private long timeMs() {
     try {
       return Math.max(0, OffsetDateTime.parse(time).toInstant().toEpochMilli());

@@ -39,7 +39,7 @@ final class StatusFormatter {
       }
       lines.add("");
     }
-    // Nodes without storage have long ids.
+    // Fit the first column to the IDs, which are long for nodes without storage.
     int width =
         status.nodes().stream()
             .mapToInt(it -> String.valueOf(it.id()).length())
@@ -96,7 +96,7 @@ final class StatusFormatter {
                             TIME.format(Instant.ofEpochMilli(event.timeMs())),
                             event.severity() == Severity.INFO ? " " : "!",
                             event.text())));
-    // Clients choose the names of groups, and must not send commands to the terminal with them.
+    // Escape the lines, because clients could put terminal control sequences into group names.
     return lines.stream()
         .map(UntrustedText::escape)
         .collect(Collectors.joining(System.lineSeparator()));

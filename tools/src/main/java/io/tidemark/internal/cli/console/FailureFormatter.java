@@ -27,7 +27,7 @@ public final class FailureFormatter {
     return cause.getMessage() == null ? cause.toString() : cause.getMessage();
   }
 
-  /** The message of such an exception is often the file's name alone. */
+  /** Returns why a file operation failed, which the exception's own message often omits. */
   private static String reasonOf(FileSystemException failure) {
     if (failure instanceof NoSuchFileException) {
       return "no such file or directory";

@@ -90,7 +90,10 @@ public final class ProgressBar {
     shownStep = "";
   }
 
-  /** Whether a person watches. From JDK 22 to 24, there is a console even when output is piped. */
+  /**
+   * Returns whether the process is attached to a terminal. A console alone does not prove that,
+   * because JDK 22 to 24 provide one even when the output is piped.
+   */
   @SuppressWarnings("SystemConsoleNull")
   public static boolean hasTerminal() {
     Console console = System.console();

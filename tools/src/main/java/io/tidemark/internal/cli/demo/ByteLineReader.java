@@ -56,7 +56,7 @@ final class ByteLineReader implements AutoCloseable {
     return hasLine ? line.toByteArray() : null;
   }
 
-  /** The whole length of the line that came last, in bytes. */
+  /** Returns the length in bytes of the last line read, before truncation. */
   long length() {
     return length;
   }

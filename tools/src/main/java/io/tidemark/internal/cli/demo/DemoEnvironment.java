@@ -80,10 +80,11 @@ public final class DemoEnvironment {
    *     controller
    */
   static List<String> jvmOptions(boolean standsFirst) {
-    // In so short a life, the optimizing compiler takes more time than it saves.
+    // The demo's nodes run so briefly that the optimizing compiler costs more time than it saves.
     List<String> options =
         new ArrayList<>(List.of("-Xms128m", "-Xmx512m", "-XX:TieredStopAtLevel=1"));
-    // Most of the demo's time goes into starting JVMs. Only Linux knows the huge pages.
+    // These options speed up JVM startup, which takes most of the demo's time. Unrecognized options
+    // are ignored, because transparent huge pages exist only on Linux.
     options.addAll(List.of("-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages"));
     options.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
     options.add("-Dtidemark.controller.election-timeout=" + (standsFirst ? 250 : 500) + "ms");

@@ -16,7 +16,10 @@ final class DemoFiles {
 
   private DemoFiles() {}
 
-  /** The sources beside the command; in the archive of a release, its documentation. */
+  /**
+   * Returns the source and documentation files under Tidemark's home directory, or an empty list if
+   * that directory is unknown.
+   */
   static List<Path> ownSources() throws IOException {
     String home = System.getProperty("tidemark.home");
     if (home == null) {

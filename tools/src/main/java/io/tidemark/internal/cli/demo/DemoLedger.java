@@ -44,7 +44,9 @@ final class DemoLedger {
     return record % partitions;
   }
 
-  /** Returns the record's number: the order of sending. */
+  /**
+   * Registers a record that is about to be sent, and returns its sequence number, starting at 0.
+   */
   synchronized int sending(byte[] value, long now) {
     int record = sent++;
     hashes[record] = hash(value);
@@ -71,7 +73,10 @@ final class DemoLedger {
     settled(record, now);
   }
 
-  /** From now on, only the time after the kill counts as a stall: a cold start stalls, too. */
+  /**
+   * Restarts the stall measurement when a node is killed, so that a slow cold start is not reported
+   * as the failover time.
+   */
   synchronized void killing(long now) {
     killed = true;
     killedAt = now;
@@ -97,7 +102,10 @@ final class DemoLedger {
     return crc.getValue() << 32 | Arrays.hashCode(value) & 0xffffffffL;
   }
 
-  /** Whether this value was sent as that record. */
+  /**
+   * Returns whether the record with this sequence number was sent to this partition with this
+   * value.
+   */
   synchronized boolean isRecord(long record, int partition, byte[] value) {
     return record >= 0
         && record < sent
@@ -127,7 +135,7 @@ final class DemoLedger {
     return failed;
   }
 
-  /** Null when none. */
+  /** Returns the error of the first failed record, or null if none has failed. */
   synchronized String firstFailure() {
     return firstFailure;
   }
@@ -137,7 +145,7 @@ final class DemoLedger {
     return longestStallNanos / 1_000_000;
   }
 
-  /** Which partition that was, and when it began. */
+  /** Describes which partition had the longest stall, and when that stall began. */
   synchronized String longestStall() {
     if (longestStallNanos == 0) {
       return "no record waited";

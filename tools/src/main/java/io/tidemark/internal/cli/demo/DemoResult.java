@@ -30,11 +30,11 @@ record DemoResult(
     String failure) {
 
   /**
-   * The last line with --json.
+   * The summary that the option --json prints as the last line.
    *
-   * @param killedBroker −1 for none, 0 for all
+   * @param killedBroker the killed node's ID, −1 if no node was killed, or 0 if all were
    * @param failoverMs the longest time in which a partition had records waiting and acknowledged
-   *     none; with a kill, only the time after it counts
+   *     none. If a node was killed, only the time after the kill counts
    */
   @JsonPropertyOrder({
     "nodes",

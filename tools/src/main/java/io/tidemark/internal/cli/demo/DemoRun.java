@@ -45,9 +45,9 @@ final class DemoRun {
   /** Selects the nodes that are killed halfway through. */
   enum Fault {
     NONE,
-    /** The node that leads most partitions. */
+    /** Kills the node that leads the most partitions. */
     BUSIEST,
-    /** The node with the controller and the shard coordinator. */
+    /** Kills the active controller's node, which usually also hosts the shard coordinator. */
     CONTROLLER,
     /** Kills all nodes together. */
     ALL

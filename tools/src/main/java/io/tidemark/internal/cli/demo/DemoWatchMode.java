@@ -9,7 +9,10 @@ import java.util.concurrent.TimeUnit;
  * down so that a person can follow the failover there.
  */
 final class DemoWatchMode {
-  /** The node dies after half of this, and starts again at its end. */
+  /**
+   * The time over which the writes are spread. A node is killed halfway through, and restarted at
+   * the end.
+   */
   private static final long WRITING_NANOS = TimeUnit.SECONDS.toNanos(24);
 
   private static final long LAST_LOOK_SECONDS = 8;
@@ -36,7 +39,7 @@ final class DemoWatchMode {
     }
   }
 
-  /** Waits until it is time for this record. */
+  /** Sleeps until the record is due, so that the writes are spread evenly. */
   void pace(long record, int records) throws InterruptedException {
     TimeUnit.NANOSECONDS.sleep(start + WRITING_NANOS / records * record - System.nanoTime());
   }
@@ -46,7 +49,10 @@ final class DemoWatchMode {
     TimeUnit.SECONDS.sleep(STEP_SECONDS);
   }
 
-  /** Keeps the cluster for a last look. */
+  /**
+   * Keeps the cluster running until the user presses Enter or, without a terminal, for a few
+   * seconds.
+   */
   void linger() throws InterruptedException {
     if (!ProgressBar.hasTerminal()) {
       TimeUnit.SECONDS.sleep(LAST_LOOK_SECONDS);

@@ -80,7 +80,7 @@ final class DivergenceDemo {
     }
   }
 
-  /** A killed node keeps the log that it last reported, which is still on its disk. */
+  /** Draws the replicas' logs. A killed node is drawn with the log that it last reported. */
   private void draw(PartitionDescription state, List<ReplicaDescription> replicas) {
     logs.replaceAll(
         (node, last) ->

@@ -143,7 +143,8 @@ public final class DivergenceTimeline {
   public DivergenceResult run(Observer observer) throws Exception {
     cluster = environment.startNodes();
     client = cluster.client();
-    // These producers must crash with the leader, or they would retry at the next leader.
+    // The producers get their own actor system, so that they can be stopped before the failover.
+    // Otherwise, they would send the uncommitted records again to the new leader.
     ActorSystem<Void> producerSystem =
         ProcessCluster.newClientSystem(
             ConfigFactory.parseString(
@@ -173,7 +174,10 @@ public final class DivergenceTimeline {
         log, ReplicaContentComparison.isIdentical(client, topic, 0, log.size()));
   }
 
-  /** Node 2 leads epoch 0. The new order of the replicas also makes it node 1's successor. */
+  /**
+   * Writes records under node 2 in epoch 0, and then under node 1 in epoch 1. Reordering the
+   * replicas makes node 1 the preferred leader, and node 2 its successor.
+   */
   private void replicate(Producer<String, String> first, Producer<String, String> second)
       throws Exception {
     await(client.admin().createTopic(NewTopic.assigned(TOPIC, List.of(List.of(2, 1, 3)))));
@@ -190,7 +194,10 @@ public final class DivergenceTimeline {
     awaitCommitted(NODES, 1009);
   }
 
-  /** A single producer would hold its second record back while the first is unacknowledged. */
+  /**
+   * Leaves each replica with a different log end. This needs two producers, because one would hold
+   * back its second record while the first is unacknowledged.
+   */
   private void letFollowersLag(Producer<String, String> first, Producer<String, String> second) {
     holdTrafficTo(2);
     send(first, 1);
@@ -207,7 +214,8 @@ public final class DivergenceTimeline {
     replicas.remove(1);
     awaitReplica(2, "lead epoch 2", it -> it.leader() && it.leaderEpoch() == 2);
     awaitReplica(3, "truncate its log to 1009", it -> it.endOffset() == 1009);
-    // Any earlier, the followers could still have accepted the records that were held back.
+    // Heal only now. Before the new epoch, the followers could still have accepted the records that
+    // were held back.
     faults.values().forEach(NodeFaults::heal);
   }
 
@@ -231,15 +239,21 @@ public final class DivergenceTimeline {
     }
   }
 
-  /** Records travel through Artery whenever there is no data connection. */
+  /**
+   * Returns the ports to block. They include Artery's, because replication falls back to it when
+   * there is no data connection.
+   */
   private List<Integer> replicationPortsOf(int id) {
     return List.of(nodes.portOf(id, PortKind.DATA), nodes.arteryPortOf(id));
   }
 
-  /** The consumer reads all that it can get after each step, so also while the logs differ. */
+  /**
+   * Reports a completed step to the observer. It first consumes all available records, so that the
+   * final check would notice if a consumer could read uncommitted ones.
+   */
   private void reached(Step step, Observer observer) throws Exception {
     ledger.consumed(readFrom(ledger.consumerOffset()));
-    // The node that answers may not have the latest metadata yet.
+    // Poll, because the node that answers may not have the latest metadata yet.
     TopicDescription current =
         cluster.awaitTopic(
             "running nodes in sync",

@@ -31,7 +31,7 @@ public final class BlockingRequests {
     }
   }
 
-  /** Waits a moment; the caller looks at the outcome itself. */
+  /** Waits up to the given time for the future to complete, ignoring failures and timeouts. */
   public static void awaitQuietly(CompletableFuture<?> future, long millis)
       throws InterruptedException {
     try {

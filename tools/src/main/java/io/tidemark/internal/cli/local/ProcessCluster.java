@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  * a node exits unexpectedly.
  */
 public final class ProcessCluster {
-  /** The name of actor systems: all nodes of a cluster have it in common, and their clients too. */
+  /** The actor system name that all nodes and their clients use. */
   public static final String SYSTEM = "tidemark";
 
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -47,7 +47,7 @@ public final class ProcessCluster {
     this(nodes, progress, ConfigFactory.empty());
   }
 
-  /** The same with further settings of the client. */
+  /** Starts the nodes, and connects a client with the given additional settings. */
   public ProcessCluster(NodeProcesses nodes, ProgressBar progress, Config settings)
       throws IOException {
     this.nodes = nodes;
@@ -80,7 +80,7 @@ public final class ProcessCluster {
     return nodes;
   }
 
-  /** Waits until all nodes are members. */
+  /** Waits until all nodes are in service, and any management ports accept connections. */
   public void awaitNodes() throws Exception {
     awaitCluster("nodes up", it -> it.unfenced().size() == nodes.count() && nodes.acceptHttp());
   }

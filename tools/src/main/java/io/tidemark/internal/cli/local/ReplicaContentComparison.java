@@ -34,7 +34,7 @@ public final class ReplicaContentComparison {
   private ReplicaContentComparison() {}
 
   /**
-   * @param end the offset up to which they are compared
+   * @param end the exclusive offset up to which the replicas are compared
    */
   public static boolean isIdentical(
       TidemarkClient client, TopicDescription topic, int partition, long end) throws Exception {
@@ -85,7 +85,10 @@ public final class ReplicaContentComparison {
     return HexFormat.of().formatHex(digest.digest());
   }
 
-  /** Returns the offset that it has reached. */
+  /**
+   * Passes the replica's batches to the callback, and returns the offset reached. That is below
+   * {@code end} if the replica has not caught up in time.
+   */
   private static long read(PartitionReader reader, long end, Consumer<RecordBatch> each)
       throws Exception {
     long until = System.nanoTime() + CATCH_UP_NANOS;

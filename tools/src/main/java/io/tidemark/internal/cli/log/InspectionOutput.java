@@ -38,7 +38,10 @@ interface InspectionOutput {
       return batch.lastOffset() >= fromOffset && batch.baseOffset() <= toOffset;
     }
 
-    /** The batch's records that are wanted, one at a time: all together can be very large. */
+    /**
+     * Streams the batch's records in the offset range. They are decoded one at a time, because all
+     * together could need too much memory.
+     */
     Stream<Record> recordsOf(RecordBatch batch) {
       return Stream.iterate(batch.reader(), RecordReader::next, reader -> reader)
           .filter(it -> it.offset() >= fromOffset && it.offset() <= toOffset)
@@ -47,9 +50,10 @@ interface InspectionOutput {
   }
 
   /**
-   * The amount that was checked: persistence ids, entries, bytes of segments, in how many
-   * nanoseconds.
+   * The totals of a verification.
    *
+   * @param bytes the size of the logs' segment files
+   * @param nanos how long the verification took
    * @param unsupported the number of directories that were not read because of their feature level
    */
   record Total(int logs, long entries, long bytes, long nanos, int damages, int unsupported) {}
@@ -60,26 +64,25 @@ interface InspectionOutput {
    */
   void directory(String path, Map<String, Object> identity, String use, PartitionNames names);
 
-  /** A dump of this persistence id follows. */
+  /** Announces the log whose snapshots and entries follow. */
   void dump(String persistenceId);
 
   void snapshot(InspectedSnapshot snapshot);
 
   /**
-   * @param batches those of the entry's that were asked for
-   * @param range whether their records are wanted too, and which
+   * @param batches the entry's record batches that overlap the requested offsets
+   * @param range says whether to print the batches' records, and for which offsets
    */
   void entry(InspectedEntry entry, List<RecordBatch> batches, Range range);
 
-  /** The result of this task for a persistence id. */
+  /** Prints the summary of one log, including any damage that was found. */
   void report(LogInspectionReport report, Task task);
 
-  /** A directory, or a folder of one, that cannot be read as a whole. */
+  /** Reports a storage directory, or a folder or file in it, that cannot be read. */
   void unreadable(String path, String why);
 
   /** A directory that was not read, because this build does not support its feature level. */
   void unsupported(String path, String why);
 
-  /** The sum of what was checked. */
   void total(Total total);
 }

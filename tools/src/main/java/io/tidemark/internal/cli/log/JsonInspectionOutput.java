@@ -116,7 +116,8 @@ final class JsonInspectionOutput implements InspectionOutput {
     fields.put("crcOk", batch.checksumMatches());
     if (range.records()) {
       try {
-        // The first pass finds damage, so that the second can decode while it writes.
+        // Decode the records once to detect corruption. The second pass runs during JSON
+        // serialization, where an exception would abort the dump.
         range.recordsOf(batch).forEach(record -> {});
         fields.put(
             "records", range.recordsOf(batch).map(JsonInspectionOutput::recordOf).iterator());
@@ -144,7 +145,10 @@ final class JsonInspectionOutput implements InspectionOutput {
     return fields;
   }
 
-  /** Text under the name when the bytes are text, otherwise Base64 under {@code <name>Base64}. */
+  /**
+   * Adds the bytes as text if they are valid UTF-8, and otherwise in Base64 under {@code
+   * <name>Base64}.
+   */
   private static void putBytes(Map<String, Object> fields, String name, ByteBuffer bytes) {
     if (bytes == null) {
       fields.put(name, null);

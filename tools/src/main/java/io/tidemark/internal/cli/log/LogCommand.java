@@ -78,7 +78,7 @@ public final class LogCommand implements Runnable {
             StorageInspection.isStorage(directory),
             directory + ": not a storage directory, because it has no meta.properties");
       }
-      // Not flushed with each line: a dump has many.
+      // Buffer the output, because flushing every line would slow down a large dump.
       PrintStream buffered =
           new PrintStream(
               new BufferedOutputStream(new FileOutputStream(FileDescriptor.out)), false, UTF_8);

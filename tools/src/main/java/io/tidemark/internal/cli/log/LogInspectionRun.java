@@ -44,7 +44,7 @@ final class LogInspectionRun {
   private int unsupported;
 
   /**
-   * @param ids which persistence ids, empty for all
+   * @param ids the persistence IDs to inspect, or an empty list for all
    */
   LogInspectionRun(
       Task task, Range range, List<String> ids, InspectionOutput out, ProgressBar progress) {
@@ -55,7 +55,7 @@ final class LogInspectionRun {
     this.progress = progress;
   }
 
-  /** Whether a directory has the persistence id. */
+  /** Returns whether any inspected directory has a log with this persistence ID. */
   boolean found(String id) {
     return found.contains(id);
   }
@@ -159,7 +159,7 @@ final class LogInspectionRun {
       public void read(long more) {
         bytesRead += more;
         if (task == Task.VERIFY) {
-          // A segment that is looked at twice must not fill the bar beyond its end.
+          // Cap the progress at the total, because a segment may be read twice.
           progress.show(
               "MiB checked", Math.min(bytesRead, bytesToVerify) / MIB, bytesToVerify / MIB);
         }

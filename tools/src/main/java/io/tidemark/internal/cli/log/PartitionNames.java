@@ -44,7 +44,10 @@ final class PartitionNames {
     return names;
   }
 
-  /** Damaged records and those of a later release give no names; the log's report says more. */
+  /**
+   * Collects topic names from a metadata batch. It skips the rest of the batch at a record that is
+   * corrupt or from a later release, because the names are only a convenience.
+   */
   private void read(RecordBatch batch) {
     if (batch.isControl()) {
       return;
@@ -62,7 +65,10 @@ final class PartitionNames {
     }
   }
 
-  /** {@code orders-0}; empty for a log of another kind, or of a topic that is not known. */
+  /**
+   * Returns a name such as {@code orders-0}, or empty if the log is not a partition's or its topic
+   * is unknown.
+   */
   Optional<String> of(String persistenceId) {
     Matcher replica = REPLICA.matcher(persistenceId);
     if (!replica.matches()) {

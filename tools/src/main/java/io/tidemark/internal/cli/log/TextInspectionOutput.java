@@ -184,13 +184,16 @@ final class TextInspectionOutput implements InspectionOutput {
     }
   }
 
-  /** The partition's name with its persistence id, or the id alone if it is no partition's. */
+  /** Returns the quoted persistence ID, preceded by the partition's name if that is known. */
   private String named(String persistenceId) {
     String id = quoted(persistenceId);
     return names.of(persistenceId).map(name -> printable(name) + " (" + id + ")").orElse(id);
   }
 
-  /** The persistence id is the last column: it may be long. */
+  /**
+   * Prints a log's table row. The persistence ID comes last, so that a long ID cannot misalign the
+   * other columns.
+   */
   private void row(LogInspectionReport report) {
     if (!hasPrintedHeader) {
       out.printf(
@@ -276,7 +279,10 @@ final class TextInspectionOutput implements InspectionOutput {
     return total.damages() == 0 ? skipped : damaged + ", " + skipped;
   }
 
-  /** Text when the bytes are text, otherwise hexadecimal; never more than fits a screen. */
+  /**
+   * Formats the bytes as quoted text if they are valid UTF-8, and otherwise in hexadecimal. Long
+   * values are truncated.
+   */
   private static String value(ByteBuffer bytes) {
     if (bytes == null) {
       return "null";

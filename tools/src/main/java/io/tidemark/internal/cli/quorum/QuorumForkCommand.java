@@ -56,7 +56,7 @@ import picocli.CommandLine;
     })
 final class QuorumForkCommand implements Callable<Integer> {
   /**
-   * @param tiered the logs whose first records are only in the store
+   * @param tiered the logs whose oldest records exist only in the object store
    */
   private record CopiedDirectory(
       StoppedNodeDirectory node,
@@ -109,11 +109,13 @@ final class QuorumForkCommand implements Callable<Integer> {
     }
     UUID cluster = into == null ? UUID.randomUUID() : into;
     copies.forEach(it -> copyObjects(it, cluster));
-    // The newest comes last, so that an interrupted command can be repeated.
+    // The copy with the newest metadata becomes the voter. Change it last, so that an interrupted
+    // command can be repeated.
     copies.sort(
         Comparator.<CopiedDirectory>comparingInt(it -> it.metadata().lastEpoch())
             .thenComparingLong(it -> it.metadata().endOffset()));
-    // With --into, a node learns the generation at its first start.
+    // The generation distinguishes the new quorum from the original. A copy that is added with
+    // --into learns it when its node first starts.
     long generation =
         into == null ? ForcedQuorumRecovery.nextGeneration(0, Instant.now().toEpochMilli()) : 0;
     for (int i = 0; i < copies.size(); i++) {

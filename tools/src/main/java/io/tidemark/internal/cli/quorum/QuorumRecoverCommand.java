@@ -74,7 +74,8 @@ final class QuorumRecoverCommand implements Callable<Integer> {
       long generation =
           ForcedQuorumRecovery.nextGeneration(
               directory.identity().generation(), Instant.now().toEpochMilli());
-      // First, because the new epochs must never appear in the old generation.
+      // Record the new generation before changing the log. Otherwise, a crash in between would
+      // leave the recovered quorum's epochs in a directory that still belongs to the old quorum.
       directory.recordGeneration(generation);
       log.recover(image);
       EscapingPrinter.out()

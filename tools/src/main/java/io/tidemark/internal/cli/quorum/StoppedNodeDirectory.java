@@ -21,7 +21,10 @@ final class StoppedNodeDirectory {
       description = "The node's storage directory (tidemark.storage.directory).")
   private Path directory;
 
-  /** For a command with several directories. */
+  /**
+   * Creates an instance for a command that takes several directories, and so cannot use this class
+   * as a mixin.
+   */
   static StoppedNodeDirectory of(CommandLine.Model.CommandSpec spec, Path directory) {
     StoppedNodeDirectory node = new StoppedNodeDirectory();
     node.spec = spec;

@@ -124,7 +124,10 @@ public final class StoredQuorumLog implements AutoCloseable {
     write(new LogEvent.SnapshotInstalled(ForcedQuorumRecovery.snapshot(state(), image, survivor)));
   }
 
-  /** The metadata of all records, committed or not. */
+  /**
+   * Rebuilds the cluster metadata from the snapshot and all later records, including uncommitted
+   * ones.
+   */
   MetadataImage image() throws IOException, InterruptedException {
     LogState now = state();
     QuorumLogSnapshot snapshot = now.snapshot();

@@ -30,7 +30,8 @@ public class ImplicitLinkedHashMultiCollection<E extends Element> extends Abstra
   public ImplicitLinkedHashMultiCollection() {}
 
   /**
-   * @param declaredSize ignored, because the sender of a message chooses it
+   * @param declaredSize ignored, so that a client cannot cause a huge allocation by declaring a
+   *     large size
    */
   public ImplicitLinkedHashMultiCollection(int declaredSize) {}
 

@@ -26,7 +26,9 @@ import java.util.Locale;
  * their effects, such as offline partitions.
  */
 final class ClusterDiagnosis {
-  /** More stalled groups would bury the other problems. */
+  /**
+   * Limits the stalled consumer groups that are reported, so that they do not bury other problems.
+   */
   private static final int MAX_GROUPS = 5;
 
   private ClusterDiagnosis() {}
@@ -174,7 +176,7 @@ final class ClusterDiagnosis {
   }
 
   /**
-   * @param problems how many need attention
+   * @param problems the number of problems that are more severe than INFO
    */
   static String summary(ClusterView view, ClusterHealth counts, long problems) {
     List<String> parts = new ArrayList<>();

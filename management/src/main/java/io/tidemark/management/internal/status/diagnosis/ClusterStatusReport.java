@@ -46,8 +46,10 @@ public record ClusterStatusReport(
     List<EntityFailoverEvent> failovers,
     List<MachineSummary> machines) {
   /**
-   * @param ageMs before the first backup, the time since backups were enabled
-   * @param lastCompleteMs its instant in ms since the epoch; 0 for none
+   * @param ageMs the age of the last complete backup or, if there is none, the time since backups
+   *     were enabled
+   * @param lastCompleteMs the time of that backup in milliseconds since the epoch, or 0 if there is
+   *     none
    */
   public record LastBackup(long ageMs, long lastCompleteMs) {}
 
@@ -73,7 +75,7 @@ public record ClusterStatusReport(
       NodeReport.Disk disk) {}
 
   /**
-   * @param stalled the groups that have not moved for too long
+   * @param stalled the consumer groups that have unread records but have not committed for too long
    */
   public static ClusterStatusReport of(
       ClusterView view,
@@ -104,7 +106,9 @@ public record ClusterStatusReport(
         MachineSummary.of(view));
   }
 
-  /** For visitors who may not read the application's records. */
+  /**
+   * Returns a copy whose problems quote no application data, for users who may not read that data.
+   */
   public ClusterStatusReport withoutData() {
     return new ClusterStatusReport(
         healthy,

@@ -29,7 +29,10 @@ import java.util.stream.Collectors;
 final class MachineDiagnosis {
   private static final long BLOCKED_MS = 10_000;
 
-  /** An application may need this time from the start of its node until it starts its types. */
+  /**
+   * How long after a node's start the application may take to initialize its state machine types
+   * before they are reported as missing.
+   */
   private static final long START_MS = 30_000;
 
   private record Replica(int node, MachineReplicaReport report) {
@@ -83,7 +86,8 @@ final class MachineDiagnosis {
   }
 
   private static Problem unavailable(String type, List<Replica> replicas) {
-    // The replicas of one partition usually fail for the same state machines.
+    // The replicas of a partition usually fail for the same state machines, so take the maximum per
+    // partition to avoid counting them repeatedly.
     Map<PartitionId, Integer> counts = new HashMap<>();
     replicas.forEach(
         replica ->

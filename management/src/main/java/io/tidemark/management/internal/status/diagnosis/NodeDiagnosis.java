@@ -24,7 +24,9 @@ final class NodeDiagnosis {
 
   private static final int LOW_PERCENT = 10;
 
-  /** More would bury the other problems. */
+  /**
+   * Limits the failing background tasks reported per node, so that they do not bury other problems.
+   */
   private static final int MAX_FAILURES = 10;
 
   private final ClusterView view;
@@ -83,7 +85,8 @@ final class NodeDiagnosis {
   private void checkReport() {
     checkStorage();
     checkNetwork();
-    // Each of these faults explains why a node is fenced or behind.
+    // A storage or network problem already explains why a node is fenced or behind, so report those
+    // symptoms only if there is no such problem.
     if (found.isEmpty()) {
       checkReplication();
     }

@@ -55,7 +55,10 @@ final class ParkedWorkDiagnosis {
     }
   }
 
-  /** Takes the largest cause of each command first, so that no command crowds out the others. */
+  /**
+   * Selects the causes to report. The most frequent cause of each command class has priority, so
+   * that one class with many different failures cannot crowd out the others.
+   */
   private static List<ParkedWorkCause> mainCausesIn(List<MachinesStatus> partitions) {
     Map<String, ParkedWorkCause> byId = new TreeMap<>();
     partitions.forEach(
@@ -68,7 +71,8 @@ final class ParkedWorkDiagnosis {
     return Stream.concat(largest.values().stream(), bySize.stream())
         .distinct()
         .limit(MAX_CAUSES_PER_TYPE)
-        // An order by count would move the dashboard's buttons whenever the counts change.
+        // Sort by name, because sorting by count would move the dashboard's buttons whenever the
+        // counts change.
         .sorted(Comparator.comparing(ParkedWorkCause::command).thenComparing(ParkedWorkCause::id))
         .toList();
   }
@@ -82,7 +86,8 @@ final class ParkedWorkDiagnosis {
           cause.command().equals("OverdueRun")
               ? Kind.JOB_OVERDUE.of("%s %s overdue.", jobs, verb)
               : Kind.WORK_PARKED.of("%s %s failing.", jobs, verb);
-      // The job's timer throws this exception only in order to be parked.
+      // Omit the exception's class, which says nothing about the failure. The job's timer throws it
+      // only in order to be parked.
       return problem.withData(
           label + cause.example().replaceFirst("^java.lang.IllegalStateException: ", ""));
     }

@@ -30,7 +30,10 @@ public record Problem(
         : new Problem(kind, severity, summary, summary + " " + details, advice, work);
   }
 
-  /** The same without the application's IDs and exceptions, which may quote its records. */
+  /**
+   * Returns this problem without its details, because IDs and exception messages may reveal the
+   * application's data.
+   */
   Problem withoutData() {
     return text.length() == summary.length()
         ? this

@@ -56,7 +56,11 @@ final class RedundancyDiagnosis {
     return cluster.found;
   }
 
-  /** A new voter helps only when the others have its record. */
+  /**
+   * Checks that the quorum has enough voters, and that the nodes' voter settings are current. It
+   * uses the smallest voter set that any voter reports, because a new voter adds redundancy only
+   * once the others know of it.
+   */
   private void checkVoters() {
     int voters =
         view.voters().stream()
@@ -142,7 +146,10 @@ final class RedundancyDiagnosis {
         .ifPresent(found::add);
   }
 
-  /** A type that no node runs has no calls that could stop. */
+  /**
+   * Returns whether a partition has several in-sync replicas, but fewer than two have loaded its
+   * state. Types that no node runs are ignored, because they have no requests to interrupt.
+   */
   private boolean lacksStandby(TopicImage topic, PartitionId id) {
     PartitionState state = image.partition(id);
     return TopicName.hasStandbys(topic.name())
