@@ -30,15 +30,18 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the type of the reply
  */
 public final class Effect<E, S, R> {
-  /** All that an effect has besides its events and its reply. */
+  /** A timer, message or external call in an effect. */
   sealed interface Action {}
 
   record Send(ReceiverType<?> type, String id, Command<?, ?> command) implements Action {}
 
-  /** Without a call, it cancels. The key is empty if the application has not named the call. */
+  /**
+   * Starts an external call, or cancels one if {@code call} is null. The key is empty if the
+   * application has not named the call.
+   */
   record ExternalCallAction(String key, @Nullable ExternalCall<?> call) implements Action {}
 
-  /** A timer to start, or without a command, to cancel. It has a delay or a time. */
+  /** Starts a timer, or cancels it if the command is null. An unused delay or time is −1. */
   record Timer(String key, @Nullable Command<?, ?> command, long delayMs, long atMs)
       implements Action {
     Timer {
@@ -53,7 +56,10 @@ public final class Effect<E, S, R> {
   static final class CreatedParts {
     final List<Object> parts = new ArrayList<>();
 
-    /** An unused alternative fails too, because it looks like a forgotten {@code return}. */
+    /**
+     * Throws if the handler has built an event or action that is missing from the returned effect.
+     * That includes unused alternatives, which cannot be told from a forgotten return value.
+     */
     void requireAllIn(Effect<?, ?, ?> returned) {
       if (parts.size() > returned.events.size() + returned.actions.size()) {
         List<Object> lost = new ArrayList<>(parts);

@@ -42,7 +42,8 @@ final class ExternalCallAdapter {
   private final Map<Class<?>, ValueCodec> undeclared = new ConcurrentHashMap<>();
 
   /**
-   * @param calls null where only handlers run. They may then make any call
+   * @param calls the registered functions, or null if only the handlers are run, as in a unit test.
+   *     Handlers may then request any call
    */
   ExternalCallAdapter(
       String name,

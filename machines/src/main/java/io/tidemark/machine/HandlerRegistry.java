@@ -75,7 +75,7 @@ record HandlerRegistry<E, S>(
         changes);
   }
 
-  @SuppressWarnings("unchecked") // It gets only this class, and the result that the class declares.
+  @SuppressWarnings("unchecked") // The handler only gets this class and its result type.
   HandlerRegistry<E, S> onResult(Class<?> type, ResultHandler<E, S, ?, ?> handler) {
     var any = (ResultHandler<E, S, Object, Object>) handler;
     return new HandlerRegistry<>(
@@ -141,7 +141,7 @@ record HandlerRegistry<E, S>(
   }
 
   /**
-   * @param what the end of the name of the method that adds such a handler
+   * @param what the kind of handler for the error message, such as "Command" or "Event"
    */
   static <H> H find(String type, Map<Class<?>, H> all, String what, Object message) {
     H found = all.get(TypeIntrospection.classOf(message));

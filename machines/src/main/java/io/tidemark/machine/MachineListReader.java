@@ -38,11 +38,14 @@ record MachineListReader(StartedMachineType type, String list, String prefix, St
     return Source.lazyCompletionStage(this::start)
         .flatMapConcat(all -> all)
         .mapError(CompletionException.class, FailureCauses::cause)
-        // Resuming would leave out IDs.
+        // Always stop on a failure, because resuming the stream would silently skip IDs.
         .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()));
   }
 
-  /** A caller outside of the cluster learns the number of partitions from its first call. */
+  /**
+   * Reads the first page of partition 0, and then merges all partitions. A client outside the
+   * cluster learns the number of partitions only from that first request.
+   */
   private CompletionStage<Source<String, NotUsed>> start() {
     AtomicInteger partitions = new AtomicInteger();
     IntUnaryOperator toFirst =

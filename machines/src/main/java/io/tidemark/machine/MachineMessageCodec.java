@@ -23,7 +23,9 @@ import java.util.concurrent.ConcurrentHashMap;
 final class MachineMessageCodec {
   private final CodecContext codec;
 
-  /** Receivers that had not started on this node at their first message. */
+  /**
+   * The codecs of receiving types that had not started on this node when they were first needed.
+   */
   private final Map<String, MachineTypeLogic<?>> unstarted = new ConcurrentHashMap<>();
 
   private final ValueCodec.Factory senderCodecs;

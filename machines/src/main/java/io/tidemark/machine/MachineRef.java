@@ -116,7 +116,7 @@ public final class MachineRef<S> {
    */
   public <R> void tell(Command<? super S, R> command, ActorRef<StatusReply<R>> replyTo) {
     CompletableFuture<MachineRequestSender.Reply<R>> result = new CompletableFuture<>();
-    // Before the call begins, so that the replies keep their order.
+    // Register the callback before sending, or a fast reply could reach the actor out of order.
     result.whenComplete(
         (reply, failure) ->
             replyTo.tell(

@@ -76,7 +76,8 @@ final class MachineRequestSender {
   }
 
   /**
-   * @param awaited the caller gives up by completing it
+   * @param awaited the future that the caller holds. Completing or cancelling it abandons the
+   *     request
    */
   <R> void start(
       OutgoingRequest call,
@@ -123,7 +124,10 @@ final class MachineRequestSender {
             }));
   }
 
-  /** The session fails a call for partition −1 with {@code INVALID_PARTITIONS}. */
+  /**
+   * Returns the state machine's partition, or −1 if the topic's partition count differs from the
+   * declared one. The session then fails the request with {@code INVALID_PARTITIONS}.
+   */
   private int route(String id, int partitions) {
     if (declared != null && declared.partitions() != partitions) {
       conflict = declared.conflictWith(partitions);

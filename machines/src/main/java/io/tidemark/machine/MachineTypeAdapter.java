@@ -65,7 +65,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   private final MachineMessageCodec messages;
   private final ExternalCallAdapter outside;
 
-  /** By the class of the command or the query. */
+  /** The codecs for replies, by the class of the command or query. */
   private final Map<Class<?>, ValueCodec> replies = new HashMap<>();
 
   /** Refuses a type whose declared classes or empty state cannot be stored. */
@@ -182,7 +182,10 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
     return ResultCommand.isOne(call) ? decode(ResultCommand.of(call)) : calls.decode(call);
   }
 
-  /** Code without the handler cannot read the result, so a replica that has it may lead. */
+  /**
+   * Decodes a result, and throws if this release has no handler for it. The result then counts as
+   * unreadable, so that leadership can move to a replica that has the handler.
+   */
   private RequestWithReply decode(ResultCommand result) {
     RequestWithReply outcome =
         result.source().equals(ResultCommand.OUTSIDE)
@@ -199,7 +202,8 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
       return (state, request, reply, effects) ->
           handler.apply(state, request, new Failure(failure), effects);
     }
-    // A message is also answered if its sender handles only its failure.
+    // A sender that has only a failure handler still receives successful replies. Ignore them
+    // instead of parking them for lack of a result handler.
     if (sent instanceof Command && handlers.awaits(sent)) {
       return handlers
           .results()
@@ -261,7 +265,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
         effect.actions,
         after -> {
           Object reply = effect.reply.apply(after);
-          // Only now, because that function may use a builder, too.
+          // Check only after the reply function has run, because it could use a builder too.
           effects.tally.requireAllIn(effect);
           return repliesTo(message).encode(reply);
         });
@@ -324,7 +328,8 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   public Payload snapshot(S state) {
     Payload snapshot = states.encode(state);
     S copy = restore(snapshot);
-    // With another fingerprint, no replica could apply the events that follow the snapshot.
+    // If the restored state had a different hash, a replica that starts from the snapshot would
+    // appear to diverge at the next event.
     if (!equality.match(state, copy)
         || StateFingerprint.of(state, 0, converters())
             != StateFingerprint.of(copy, 0, converters())) {

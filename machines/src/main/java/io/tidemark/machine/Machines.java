@@ -51,11 +51,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Machines implements Extension {
 
-  /** Short, because a replica that has missed a tombstone notices it, and loads again. */
+  /** Tombstones can be removed soon, because a replica that has missed one notices and reloads. */
   private static final Duration TOMBSTONE_RETENTION = Duration.ofMinutes(10);
 
   /**
-   * Without a limit, a deleted machine among many live ones would stay on the disks and in backups.
+   * The maximum compaction lag. Without it, the records of one deleted state machine among many
+   * live ones could stay on disk and in backups indefinitely.
    */
   private static final Duration ERASED_WITHIN = Duration.ofDays(7);
 
@@ -178,7 +179,7 @@ public final class Machines implements Extension {
    * @throws IllegalArgumentException also if the type was already started here without these
    *     functions
    */
-  @SuppressWarnings("unchecked") // The set is that of this very type.
+  @SuppressWarnings("unchecked") // The stored set was created for this same type.
   @ApiMayChange
   public synchronized <E, S> MachineSet<E, S> init(MachineType<E, S> type, ExternalCalls calls) {
     Objects.requireNonNull(calls, "calls");

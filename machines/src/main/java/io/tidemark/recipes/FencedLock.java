@@ -26,7 +26,8 @@ public final class FencedLock {
   private final ElasticThreadPool pool;
   private final long origin = System.nanoTime();
 
-  // The claim's actor completes these, so the application gets them only through the pool.
+  // The claim's actor uses these futures. The application gets their results only through the
+  // thread pool, so that its callbacks cannot block the actor.
   final CompletableFuture<Long> granted = new CompletableFuture<>();
   final CompletableFuture<Done> ended = new CompletableFuture<>();
   final CompletableFuture<Done> releaseWanted = new CompletableFuture<>();
@@ -37,7 +38,10 @@ public final class FencedLock {
   /** The last answer said that another claim has the lock. */
   volatile boolean isTaken;
 
-  /** A job must record its run before another node gets the lock, or that node repeats it. */
+  /**
+   * Whether this is the lock of a scheduled job's run, which the job's code must not release.
+   * Another node would repeat the run if it got the lock before the run was recorded.
+   */
   volatile boolean isOfRun;
 
   /** A wait for the grant has timed out, and the caller has not used the claim since. */
@@ -113,7 +117,7 @@ public final class FencedLock {
     return pool.deliver(released.copy());
   }
 
-  /** Returns the stage for a caller, with whose wait the claim ends. */
+  /** Wraps a stage so that the claim is released if the caller stops waiting for the grant. */
   <T> CompletionStage<T> awaited(CompletionStage<T> result) {
     return LockClaimStage.of(new LockClaimStage.Claim(name, isAbandoned, this::release), result);
   }

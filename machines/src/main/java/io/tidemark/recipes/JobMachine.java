@@ -25,13 +25,17 @@ final class JobMachine {
   private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
   private static final Duration LAST_RETRY = Duration.ofMinutes(1);
 
-  /** Each node checks the plan so often, because the time or the schedule may change. */
+  /**
+   * Each node checks the plan at least this often, because the clock or the schedule may change.
+   */
   static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
 
   /**
-   * @param since all earlier runs are done; the schedule has computed {@code due} from it
-   * @param attemptAt later than {@code due} after a failure
-   * @param backoff the pause after the last failure; zero without one
+   * When a job runs next.
+   *
+   * @param since the time from which the schedule computed {@code due}. All earlier runs are done
+   * @param attemptAt when the next attempt starts, which is later than {@code due} after a failure
+   * @param backoff the pause after the last failure, or zero if the run has not failed
    * @param plannerStart when the job was started on the node whose schedule has made this plan
    */
   record Plan(
@@ -44,7 +48,10 @@ final class JobMachine {
       return new Plan(since, due, due, Duration.ZERO, start);
     }
 
-    /** An earlier time would repeat the job without a pause. */
+    /**
+     * Returns the next due time, and throws unless it is later than {@code time}. A faulty schedule
+     * would otherwise run the job in a tight loop.
+     */
     private static Instant next(Schedule schedule, Instant time) {
       Instant due = schedule.nextAfter(time);
       if (due == null || !due.isAfter(time)) {
@@ -66,11 +73,12 @@ final class JobMachine {
     }
 
     /**
-     * Plans again after the schedule has changed, or the time was set back. A new schedule counts
-     * from now on, so it never repeats the last period. A run that is due is never dropped.
+     * Returns this plan, or a new one if the schedule has changed or the clock was set back. A new
+     * schedule counts from now, so that it does not repeat the last period, and does not replace a
+     * run that is already due.
      *
-     * @param start of the job on this node. The schedule of the later start wins, also if the
-     *     release before has planned again since then
+     * @param start when the job was started on this node. If schedules differ during a deployment,
+     *     the node that started later wins, even if an older node has made a plan since then
      */
     Plan checked(Schedule schedule, Instant now, Instant start) {
       if (hasFailed()) {
@@ -85,9 +93,9 @@ final class JobMachine {
     }
 
     /**
-     * The node that made this plan may be gone for good, as a canary is. So an older schedule takes
-     * over when it has missed a run, and would miss the next one. If that node lives, it has the
-     * time to plan again.
+     * Returns whether this node's schedule should replace the plan, because it has already missed
+     * one run and would miss the next. The node that made the plan may be gone for good, such as a
+     * canary that was rolled back. If that node is alive, it has enough time to plan again.
      */
     private boolean holdsUp(Schedule schedule, Instant now) {
       return due.isAfter(now.plus(LONGEST_WAIT.multipliedBy(2)))
@@ -102,7 +110,9 @@ final class JobMachine {
   /** Reads the plan and the time. It is a command because query handlers have no clock. */
   record Look() implements Command<Plan, Seen> {}
 
-  /** Has no effect unless the plan is the expected one; neither has {@link Fail}. */
+  /**
+   * Replaces the plan. Like {@link Fail}, it has no effect unless the current plan is as expected.
+   */
   record Replace(Plan expected, Plan next) implements Command<Plan, Boolean> {}
 
   record Fail(Plan expected, String reason) implements Command<Plan, Boolean> {}
@@ -161,7 +171,10 @@ final class JobMachine {
         : effect.reply(false);
   }
 
-  /** Only the first failure starts the timer, so that an attempt cannot undo a discard. */
+  /**
+   * Records a failed attempt. Only the first failure starts the timer, because a later one would
+   * bring back a timer that an operator has discarded.
+   */
   private static Effect<Planned, Plan, Boolean> fail(
       Plan plan, Fail fail, Effects<Planned, Plan> effect) {
     if (!plan.equals(fail.expected())) {

@@ -106,7 +106,8 @@ public final class LeaderElection {
   private Behavior<Message> candidate(ActorContext<Message> context) {
     ActorRef<Message> self = context.getSelf();
     resigning.thenRun(() -> self.tell(Message.RESIGN));
-    // A leader in a restored copy would have a higher token than the original's, and fence it.
+    // Wait until any restore is finished. A leader in a restored copy of the cluster would have a
+    // higher fencing token than the original cluster's leader, and lock that leader out.
     locks.released.thenRun(() -> self.tell(Message.CAMPAIGN));
     return Behaviors.receive(Message.class)
         .onMessageEquals(Message.CAMPAIGN, () -> waiting(context))

@@ -44,7 +44,7 @@ final class LockClaimActor {
   }
 
   /**
-   * @param renewal the interval between two commands
+   * @param renewal the interval at which the claim is renewed
    */
   record Setup(
       MachineRef<LockMachine.Queue> machine,
@@ -166,7 +166,8 @@ final class LockClaimActor {
   }
 
   /**
-   * The release follows each command of this claim, because one caller's commands keep their order.
+   * Completes the caller's stages and releases the claim. The release cannot overtake an acquire
+   * command that is still in flight, because one caller's commands keep their order.
    */
   private Behavior<Message> stopped() {
     lock.heldUntil = 0;
@@ -189,8 +190,9 @@ final class LockClaimActor {
   }
 
   /**
-   * A failed release is repeated, or the lock would be idle for the claim's time to live. The
-   * caller waits only through a short overload.
+   * Sends the release, and retries transient failures, because the lock would otherwise be blocked
+   * until the claim expires. The caller's stage waits for retries only during a short overload, and
+   * fails at once for other errors.
    */
   private void release(long retryUntil, Backoff pauses) {
     setup

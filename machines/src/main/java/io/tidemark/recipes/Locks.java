@@ -139,7 +139,9 @@ public final class Locks implements Extension {
     return claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), true, callers);
   }
 
-  /** For an owner that releases the claim itself in an orderly stop. */
+  /**
+   * Acquires a lock for an election or job, which releases it itself during a graceful shutdown.
+   */
   FencedLock acquireForOwner(String name, Duration timeToLive) {
     return claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), true, owners);
   }
@@ -153,7 +155,8 @@ public final class Locks implements Extension {
    */
   public CompletionStage<Optional<FencedLock>> tryAcquire(String name, Duration timeToLive) {
     FencedLock lock = claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), false, callers);
-    // A shutdown also ends the claim, and says nothing about the lock.
+    // Report an empty result only if another claim holds the lock. A claim that was ended by a
+    // shutdown must fail instead, because the lock may be free.
     return lock.awaited(
         pool.deliver(
             outcome(lock)
@@ -225,7 +228,10 @@ public final class Locks implements Extension {
         : Optional.of(new Holder(head.claim().split(" ", 2)[0], head.token()));
   }
 
-  /** Each claim has a new ID. So a restarted node never takes over the lock of its last process. */
+  /**
+   * Starts a claim with a unique ID, so that a restarted node cannot mistake its previous process's
+   * lock for its own.
+   */
   FencedLock claim(
       String name, Duration timeToLive, Duration renewal, boolean waits, OpenLockClaims open) {
     check(name, timeToLive);

@@ -15,7 +15,10 @@ import java.util.concurrent.TimeUnit;
  * thread-safe.
  */
 final class OpenLockClaims {
-  /** The whole cluster may be stopping. The claims then expire by themselves. */
+  /**
+   * Bounds the wait for the releases, which cannot succeed if the whole cluster is shutting down.
+   * The claims then expire by themselves.
+   */
   private static final long WAIT_SECONDS = 3;
 
   private final Set<FencedLock> open = ConcurrentHashMap.newKeySet();

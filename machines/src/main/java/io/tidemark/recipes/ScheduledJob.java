@@ -88,10 +88,15 @@ public final class ScheduledJob {
 
   private volatile Cancellable atShutdown = Cancellable.alreadyCancelled();
 
-  /** The claim of a round whose run has not begun. Either that run or {@link #stop} takes it. */
+  /**
+   * The lock claim of a run that has not begun. Either the run or {@link #stop} takes it out, so
+   * that stopping never releases the lock of a run in progress.
+   */
   private final AtomicReference<@Nullable FencedLock> queued = new AtomicReference<>();
 
-  /** The agreed time of the first round. */
+  /**
+   * When this node first checked the job's plan, according to the majority of the nodes' clocks.
+   */
   private volatile Instant start = Instant.MAX;
 
   private volatile boolean stopped;
@@ -146,7 +151,8 @@ public final class ScheduledJob {
     stopped = true;
     locks.jobs.remove(name, this);
     leaveQueue();
-    // A shutdown that did not wait for the run would take its lock, and it would be repeated.
+    // Keep the shutdown task until the run has ended. A shutdown would otherwise release the run's
+    // lock early, and another node would repeat the run.
     round.thenRun(() -> atShutdown.cancel());
     return locks.pool.deliver(round.handle((result, failure) -> Done.done()));
   }
@@ -158,7 +164,10 @@ public final class ScheduledJob {
     }
   }
 
-  /** A failed run is not reported under this name: it becomes a parked timer. */
+  /**
+   * Returns the name under which scheduling failures are reported. A failed run appears as parked
+   * work instead.
+   */
   private String work() {
     return "The schedule of job '%s'".formatted(name);
   }
@@ -177,7 +186,8 @@ public final class ScheduledJob {
 
   private void check() {
     CompletableFuture<Done> done = new CompletableFuture<>();
-    // Before the flag is read, so that stop() either prevents this round or waits for it.
+    // Publish the future before reading the stopped flag, so that a concurrent stop either prevents
+    // this check or waits for it.
     round = done;
     if (stopped) {
       BackgroundFailures.get(locks.system).clear(work());
@@ -251,13 +261,17 @@ public final class ScheduledJob {
             executor);
   }
 
-  /** A run without its lock may have stopped halfway, so it is not recorded. */
+  /**
+   * Runs the job and records the outcome. A run that has lost its lock may have stopped halfway, so
+   * it is not recorded and will be repeated.
+   */
   private CompletionStage<Duration> run(Seen seen, FencedLock lock) {
     Plan plan = seen.plan();
     if (!lock.isHeld()) {
       return completedFuture(RETRY);
     }
-    // Before the run, so that a schedule that throws does not repeat it.
+    // Plan the next run first. If the schedule threw after the job had run, the run would never be
+    // recorded and would be repeated.
     Plan next = Plan.after(seen.now(), schedule, start);
     Duration period = Duration.between(plan.due(), Plan.after(plan.due(), schedule, start).due());
     CompletionStage<Done> discarded =

@@ -30,7 +30,7 @@ final class TidemarkLease extends Lease {
 
   private Consumer<Optional<Throwable>> onLost = cause -> {};
 
-  /** Akka calls it. */
+  /** Akka invokes this constructor by reflection. */
   public TidemarkLease(LeaseSettings settings, ExtendedActorSystem system) {
     this.settings = settings;
     this.times = settings.timeoutSettings();
@@ -73,7 +73,7 @@ final class TidemarkLease extends Lease {
           if (failure == null && acquired) {
             lock.ended.thenRunAsync(() -> lost(lock), locks.pool.urgent());
           } else {
-            // A late grant would be renewed, although its caller does not know of it.
+            // Release the claim, or a late grant would be renewed without the caller knowing.
             forget(lock);
           }
         });

@@ -19,7 +19,7 @@ public record CodecContext(
     this(bindings, new ConcurrentHashMap<>());
   }
 
-  /** Uses only JSON. */
+  /** Creates a context without serializer bindings, in which all values are stored as JSON. */
   public CodecContext(ClassLoader loader) {
     this(new AkkaSerializerBindings(null, loader));
   }

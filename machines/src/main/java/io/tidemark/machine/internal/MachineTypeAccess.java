@@ -6,7 +6,7 @@ package io.tidemark.machine.internal;
  * initialized. The parameters are {@code Object}s to avoid a package cycle.
  */
 public final class MachineTypeAccess {
-  /** As {@link #logicOf(Object, Object, CodecContext)}. */
+  /** The implementation of {@link #logicOf(Object, Object, CodecContext)}. */
   public interface Reader {
     MachineTypeLogic<?> apply(Object type, Object calls, CodecContext codec);
   }

@@ -28,12 +28,16 @@ public record OutboxClient(RuntimeRequestSender calls, String name) {
         count -> partition);
   }
 
-  /** Returns whether an operator has skipped the event. */
+  /**
+   * Reports that publishing an event fails, and returns whether an operator has skipped the event.
+   */
   public CompletionStage<Boolean> noteFailure(String id, long number, long offset) {
     return about(OutboxRequest.Action.FAIL, id, number, offset);
   }
 
-  /** Fails with INVALID_REQUEST unless the outbox fails at this event. */
+  /**
+   * Skips an event. Fails with {@code INVALID_REQUEST} unless the outbox is stuck at that event.
+   */
   public CompletionStage<Done> skip(String id, long number) {
     return about(OutboxRequest.Action.SKIP, id, number, -1)
         .thenApply(

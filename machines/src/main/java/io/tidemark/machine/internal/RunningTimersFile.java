@@ -101,7 +101,10 @@ public final class RunningTimersFile implements TimerCrashGuard {
     return false;
   }
 
-  /** An error leaves the name in the file, because Akka ends the JVM for it. */
+  /**
+   * An {@code Error} deliberately leaves the timer's name in the file, because Akka exits the JVM
+   * on a fatal error.
+   */
   @Override
   public void run(String name, Runnable command) {
     CharBuffer slot = freeSlots.poll();

@@ -25,10 +25,15 @@ public class LockClaim {
 
   private static final long RETRY_NANOS = 100_000_000;
 
-  /** A live holder learns of a forced release before the lock passes on. */
+  /**
+   * The longest interval between a holder's renewals, so that a reachable holder learns of a forced
+   * release before the lock passes on.
+   */
   private static final long MAX_RENEW_NANOS = LockMachine.GRACE.toNanos() / 2;
 
-  /** The holder stops earlier than the lock's timer fires, by this fraction of the time. */
+  /**
+   * The holder gives up one tenth of the time to live early, to allow for differing clock rates.
+   */
   private static final int MARGIN = 10;
 
   /**
@@ -51,7 +56,7 @@ public class LockClaim {
   private long dueAt;
   private int lateGrants;
 
-  /** Whether a command that has ended may have put this claim into the queue. */
+  /** Whether an earlier acquire command may have put this claim into the lock's queue. */
   private boolean hasJoined;
 
   /** When the outstanding command was sent. There is at most one. */
@@ -108,23 +113,30 @@ public class LockClaim {
     return lateGrants == MAX_LATE_GRANTS;
   }
 
-  /** Whether the lock's queue may have this claim, so that only a release frees it in time. */
+  /**
+   * Returns whether this claim may be in the lock's queue, where it would block others until it is
+   * released or expires.
+   */
   public boolean mayBeQueued() {
     return hasJoined || sentAt != NEVER;
   }
 
-  /** The command that has failed may have run. */
+  /** Notes that a failed acquire command may nevertheless have put the claim into the queue. */
   public void outcomeUnknown() {
     hasJoined = true;
   }
 
-  /** The time counts from the sending, because the machine may have run the command immediately. */
+  /**
+   * Returns when the lease begins. It counts from when the command was sent, because the lock's
+   * expiry timer may have started right then, however late the reply arrived.
+   */
   public long start(long sent, long answered) {
     return sent;
   }
 
   /**
-   * The outstanding command has failed. A holder tries again in any case, until its time is over.
+   * Handles a failure of the outstanding command. A holder retries after any failure until its
+   * lease expires.
    */
   public void failed(boolean retriable, long now) {
     sentAt = NEVER;
@@ -135,8 +147,8 @@ public class LockClaim {
   }
 
   /**
-   * A watch has shown this claim as the first. That news may be old, so the claim renews itself
-   * before it believes it.
+   * Handles a notification that this claim is first in the queue. The notification may be stale, so
+   * it only triggers an immediate renewal, whose reply grants the lock.
    */
   public void seenFirst() {
     if (phase == Phase.WAITING) {
@@ -144,7 +156,10 @@ public class LockClaim {
     }
   }
 
-  /** No caller waits for the grant now. Until the first renewal, one may still take it. */
+  /**
+   * Called while no caller is waiting for the grant. A granted claim then ends instead of being
+   * renewed, but a caller may still pick it up until the renewal is due.
+   */
   public void abandoned(long now) {
     if (phase == Phase.HELD && now >= dueAt) {
       end();
@@ -183,7 +198,7 @@ public class LockClaim {
     return token;
   }
 
-  /** 0 unless the lock is held. */
+  /** Returns when the lease expires, or 0 if the lock is not held. */
   public long heldUntil() {
     return heldUntil;
   }

@@ -41,7 +41,7 @@ public final class LockClaimStage<T> extends CompletableFuture<T> {
 
   private boolean deliver(@Nullable T value, @Nullable Throwable failure) {
     if (getNumberOfDependents() > 0) {
-      // Another wait for the same claim may have timed out.
+      // Somebody is still waiting, even if another wait for the same claim has timed out.
       claim.isAbandoned().set(false);
     }
     return failure == null ? super.complete(value) : super.completeExceptionally(failure);
@@ -117,7 +117,11 @@ public final class LockClaimStage<T> extends CompletableFuture<T> {
     }
   }
 
-  /** The caller may wait again. But dependent work must not start with a claim that may end. */
+  /**
+   * Handles a blocking wait that timed out or was interrupted. The caller may wait again on the
+   * original stage. Giving up on a derived stage releases an undelivered claim instead, so that the
+   * dependent work does not start under a lock that nobody renews.
+   */
   private void leftWithoutResult() {
     if (first == this && getNumberOfDependents() == 0) {
       claim.isAbandoned().set(true);

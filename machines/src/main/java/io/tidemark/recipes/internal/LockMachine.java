@@ -100,7 +100,7 @@ public final class LockMachine {
     }
   }
 
-  /** The claim is empty when the lock is free. */
+  /** The holder's claim ID and fencing token. The ID is empty while the lock is free. */
   public record Head(String claim, long token) {}
 
   /**
@@ -118,7 +118,7 @@ public final class LockMachine {
 
   record EndOverload() implements Command<Queue, Boolean> {}
 
-  /** Ends the renewals of the holder, and replies with it. */
+  /** Forces a release by refusing the holder's further renewals, and replies with the holder. */
   public record Revoke() implements Command<Queue, Head> {}
 
   public record GetHead() implements Query<Queue, Head> {}

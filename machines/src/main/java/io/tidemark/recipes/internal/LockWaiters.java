@@ -29,9 +29,9 @@ public final class LockWaiters {
   }
 
   /**
-   * Call it after each renewal, so that a failed watch starts again.
+   * Registers a waiting claim. Call this after each renewal, so that a failed watch is restarted.
    *
-   * @param seenFirst runs when the claim has become the first one; it must not block
+   * @param seenFirst runs when the claim is first in the lock's queue, and must not block
    */
   public synchronized void add(
       MachineRef<LockMachine.Queue> lock, String claim, Runnable seenFirst) {

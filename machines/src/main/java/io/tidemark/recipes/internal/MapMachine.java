@@ -15,7 +15,7 @@ public final class MapMachine {
   /** The revision of a key without a value, and the reply to a write whose condition is false. */
   public static final long ABSENT = 0;
 
-  /** As an expected revision, it matches each one. */
+  /** The expected revision of an unconditional write, which matches any revision. */
   public static final long ANY = -1;
 
   /** The list of all keys with a value. */
@@ -49,7 +49,10 @@ public final class MapMachine {
 
   private MapMachine() {}
 
-  /** A node starts each name with one type only, and an application may open a map again. */
+  /**
+   * Returns the map's state machine type. Types are cached because an application may open a map
+   * twice, and a node rejects a second type instance with the same name.
+   */
   public static MachineType<Event, Stored> type(String map, int partitions) {
     return TYPES.computeIfAbsent(
         partitions + " " + map, key -> create(map).withPartitions(partitions));

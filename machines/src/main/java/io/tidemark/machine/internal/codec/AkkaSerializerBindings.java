@@ -82,7 +82,10 @@ public final class AkkaSerializerBindings {
     return (known != null ? known : bindings.computeIfAbsent(type, this::find)).orElse(null);
   }
 
-  /** Akka binds some standard classes, and warns when it finds only Java's serialization. */
+  /**
+   * Looks up a binding of the application. Standard classes stay JSON even if Akka binds them. The
+   * bindings are checked first, because a lookup that finds only Java serialization logs a warning.
+   */
   private Optional<Serializer> find(Class<?> type) {
     boolean isBound =
         !ScalarFormat.ALL.containsKey(type)
@@ -102,7 +105,7 @@ public final class AkkaSerializerBindings {
     return serializer instanceof JavaSerializer || serializer instanceof DisabledJavaSerializer;
   }
 
-  /** The payload's type is the prefix and the label. */
+  /** Serializes and verifies a value. The payload's type is the prefix followed by the label. */
   Payload write(String prefix, Object value, Class<?> type) {
     Serializer serializer = of(type);
     String manifest = manifestOf(serializer, value);
@@ -166,9 +169,9 @@ public final class AkkaSerializerBindings {
   }
 
   /**
-   * If the class had other fields, the serializer must show that it has understood the bytes. It
-   * writes the same ones again, or it has another manifest now, as after a {@code
-   * JacksonMigration}.
+   * Deserializes a value. If the class's fields have changed since it was written, the serializer
+   * might silently drop data. It must then either reproduce the same bytes or use a new manifest,
+   * as it does after a {@code JacksonMigration}.
    */
   Object read(String label, byte[] bytes, Class<?> type) {
     String[] parts = label.split(":", 3);

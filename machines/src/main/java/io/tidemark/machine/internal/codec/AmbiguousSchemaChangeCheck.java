@@ -31,7 +31,9 @@ final class AmbiguousSchemaChangeCheck {
 
   private AmbiguousSchemaChangeCheck() {}
 
-  /** Compares the form of a class after each step with each of its earlier forms. */
+  /**
+   * Throws if a class's JSON from before a step could be misread as its JSON after a later step.
+   */
   static void refuse(SchemaHistory changes, ClassLoader loader) {
     List<SchemaChangeStep> all = changes.all();
     List<JsonFormatResolver> before =
@@ -91,7 +93,8 @@ final class AmbiguousSchemaChangeCheck {
       }
       isTried |= value != null;
     }
-    // The application's code has rejected each sample, so only the equal names are known.
+    // If the application's code has rejected every sample, assume that objects with the same field
+    // names would be misread.
     return !isTried
         && ConvertedFormat.fieldsOf(former) != null
         && ConvertedFormat.fieldsOf(present) != null;

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * examples.
  */
 final class JsonSampleGenerator implements JsonFormat.Sampler {
-  /** In place of a sample's number, this always takes the first choice. */
+  /** The sample number for an operator's template, which always takes the first choice. */
   private static final int TEMPLATE = -1;
 
   private static final int MAX_DEPTH = 6;
@@ -86,7 +86,10 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
     return json;
   }
 
-  /** A serializer of the application usually writes all fields, or the value of the only one. */
+  /**
+   * Guesses the JSON of a class with a custom serializer. Such a serializer usually writes an
+   * object with all fields, or just the value of the class's only field.
+   */
   @Override
   public String guess(JavaType type) {
     List<Field> fields = TypeIntrospection.fieldsOf(type.getRawClass());

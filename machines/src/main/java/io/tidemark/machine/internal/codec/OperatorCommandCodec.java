@@ -62,7 +62,7 @@ public final class OperatorCommandCodec {
   }
 
   /**
-   * @param json its type is the command's name
+   * @param json the operator's JSON, with the command's name as the payload's type
    * @throws MachineFailure if the command is not declared, or the JSON does not match its class
    */
   public Payload read(Payload json) {

@@ -49,11 +49,13 @@ import java.util.TreeMap;
 public final class ValueCodec {
   private static final Payload NULL = new Payload("-", LengthPrefixedList.NONE);
 
-  /** The usual reply. No class has this name. */
+  /** The short encoding of {@code Done}, the usual reply. Its label cannot be a class name. */
   private static final Payload DONE = new Payload("+", LengthPrefixedList.NONE);
 
   /**
-   * @param implied the format of a value without a name; null if each value has one
+   * The formats of one schema version.
+   *
+   * @param implied the format of values whose label omits the class, or null if it is never omitted
    */
   private record Version(String suffix, PolymorphicFormat cases, JsonFormat implied) {}
 
@@ -122,7 +124,10 @@ public final class ValueCodec {
       trustedFormats.values().forEach(it -> it.of(TypeIntrospection.of(type)));
     }
 
-    /** Commands or queries. Their bytes can name only declared and standard classes. */
+    /**
+     * Returns a codec for commands and queries. Clients supply their bytes, so it instantiates only
+     * declared and standard classes.
+     */
     public ValueCodec calls(Collection<Class<?>> classes) {
       return create(
           "a command or query",
@@ -199,7 +204,10 @@ public final class ValueCodec {
       return create(what, isOfCallers, type, cases, others);
     }
 
-    /** The application's classes have their names, so that one is never read as another. */
+    /**
+     * Returns whether the label omits the class. The application's classes are always named, so
+     * that one is never read as another.
+     */
     private static boolean isImplied(Class<?> type) {
       return ScalarFormat.ALL.containsKey(type)
           || !TypeIntrospection.isVague(type) && !ContainerTypes.within(type).isEmpty();
@@ -243,7 +251,7 @@ public final class ValueCodec {
   private final String what;
   private final boolean isOfCallers;
 
-  /** Oldest first. */
+  /** The schema versions, oldest first. */
   private final List<Version> versions;
 
   private ValueCodec(Factory type, String what, boolean isOfCallers, List<Version> versions) {
@@ -254,7 +262,7 @@ public final class ValueCodec {
   }
 
   /**
-   * @throws IllegalArgumentException if the value would not come back as it is
+   * @throws IllegalArgumentException if the value could not be read back unchanged
    */
   public Payload encode(Object value) {
     if (value == null || value instanceof Done) {
@@ -264,7 +272,7 @@ public final class ValueCodec {
       try {
         return encode(value, version);
       } catch (NeedsNewerVersionException e) {
-        // The newest version has no later changes, so it never throws this.
+        // Try the next version. The newest has no later changes, so it never throws this.
       } catch (IOException | RuntimeException e) {
         throw new IllegalArgumentException(
             "%s cannot store %s: %s".formatted(type.owner, what, CodecException.reasonOf(e)), e);
@@ -285,7 +293,7 @@ public final class ValueCodec {
     }
     Payload bound = type.bindings.write(name + '#', value, own);
     if (isOfCallers) {
-      // A timer must not store a command that its reader would refuse.
+      // Check on writing too, or a timer could store a command that is rejected when it fires.
       type.bindings.checkCaller(bound.type().substring(name.length() + 1), own, type.changes);
     }
     return bound;
@@ -303,7 +311,7 @@ public final class ValueCodec {
   }
 
   /**
-   * @throws UnreadablePayloadException unless this code understands all of it
+   * @throws UnreadablePayloadException if this release cannot read the payload without loss
    */
   public Object decode(Payload payload) {
     if (!payload.bytes().hasRemaining() && (payload.equals(DONE) || payload.equals(NULL))) {

@@ -42,13 +42,19 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
    */
   public static final int RESERVE_BYTES = 4 << 10;
 
-  /** With so much pending or parked work, clients cannot add more. */
+  /**
+   * The number of pending or parked messages and external calls at which a partition rejects client
+   * commands that would add more.
+   */
   private static final int MAX_PENDING = 100_000;
 
-  /** If a step with this many actions is too large, their number is the likely cause. */
+  /**
+   * If an oversized command has at least this many timers, messages and external calls, the error
+   * names their number as the likely cause.
+   */
   private static final int FAN_OUT_ACTIONS = 10;
 
-  /** The keys of the runtime's own timers begin with it. */
+  /** The key prefix of the runtime's own timers, which the application's timers must not use. */
   private static final String RESERVED_KEY_PREFIX = "tidemark.";
 
   final MachineWriter<S> writer;
@@ -212,7 +218,10 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     }
   }
 
-  /** The leader applies the serialized events, as its followers will. */
+  /**
+   * Runs the handlers without appending anything. The new state is computed from the serialized
+   * events, exactly as the followers will compute it.
+   */
   private Outcome<S> decide(MachineState<S> tip, Payload command) {
     MachineLogic.Context context =
         new MachineLogic.Context(

@@ -39,7 +39,10 @@ record DeletedMachineEraser<S>(
     MachineHostComponents<S> parts, MachineWriter<S> writer, ReplicatedStateLog log) {
   private static final String EVENTS = "deletion";
 
-  /** A snapshot has replaced the events, and the tombstone waits for the next version. */
+  /**
+   * The timer's command once a snapshot has replaced the events, while the tombstone waits for the
+   * next version.
+   */
   private static final String ID = "deletion of its ID";
 
   private static final long RETRY_EVENTS_MS = 5_000;

@@ -223,7 +223,7 @@ public final class MachineHost<S> implements ReplicatedState {
         executor.newest(call.id());
       }
     } catch (MachineFailure e) {
-      // The command fails when it is its turn.
+      // Prefetching is only an optimization. The failure is reported when the command runs.
     }
   }
 
@@ -259,7 +259,8 @@ public final class MachineHost<S> implements ReplicatedState {
       }
       reply = answer(tip, call.message());
     } catch (MachineFailure e) {
-      // A follower may have older code than the leader, or lack the machine's state.
+      // A follower does not report the failure, because it may only run an older release than the
+      // leader, or lack the state machine's state.
       reply = executor == null || parts.handoff.seek(e) ? null : e.reply();
     }
     answer.accept(reply);
@@ -280,7 +281,8 @@ public final class MachineHost<S> implements ReplicatedState {
   @Override
   public void askedByPeer(ByteBuffer question, Consumer<ByteBuffer> answer) {
     if (FormerLeaderAttempts.isQuestion(question)) {
-      // A replica that still takes itself for the leader may start further attempts.
+      // Do not answer while this replica still acts as the leader. It could start further attempts
+      // after answering, and the new leader would repeat them.
       answer.accept(
           executor == null ? parts.timers.formerAttempts.answer(question, host.maxBytes()) : null);
     } else {
@@ -325,7 +327,9 @@ public final class MachineHost<S> implements ReplicatedState {
     return outboxLimits.compactionLimit(applied);
   }
 
-  /** The committed IDs of a list, for simulations; null unless it is filled. */
+  /**
+   * Returns a list's committed IDs for simulations, or null if the list is not completely built.
+   */
   public List<String> listed(String list) {
     return parts.lists.all(list);
   }
@@ -412,7 +416,10 @@ public final class MachineHost<S> implements ReplicatedState {
     return CHECKPOINT_ENTRY_BYTES * entries + 2 * (parts.keys.bytes() + parts.lists.bytes());
   }
 
-  /** Other code must replay the log, to find the state machines that it cannot read (M15). */
+  /**
+   * Invalidates the checkpoint when the version or the schema changes. Such a release must replay
+   * the log to find the state machines that it cannot read (M15).
+   */
   @Override
   public String checkpointSchema() {
     return version() + "/" + logic.settings().keyHashBits() + "/" + logic.schemaFingerprint();

@@ -33,7 +33,10 @@ final class MachineInspector<S> {
 
   private static final int SHOWN_STATE_BYTES = 64 << 10;
 
-  /** A state is serialized as a whole, though only its beginning is shown. */
+  /**
+   * Larger states are not shown, because a state must be serialized as a whole even though only its
+   * beginning is displayed.
+   */
   private static final int MAX_STATE_BYTES = 4 << 20;
 
   private record State(Payload stored, String problem) {}
@@ -131,7 +134,7 @@ final class MachineInspector<S> {
       host.offload(this::serialize, state -> log.step(() -> finish(state, timeline)));
     }
 
-    /** Runs on another thread. */
+    /** Serializes the state for display. This runs on a background thread. */
     private State serialize() {
       if (fault != null) {
         return new State(Payload.NONE, fault);

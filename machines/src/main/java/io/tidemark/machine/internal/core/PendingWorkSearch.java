@@ -37,7 +37,7 @@ record PendingWorkSearch(
     PendingMessages outgoing,
     MessageSender sender,
     ReplicatedStateLog log) {
-  /** Returns the parked work first, and then the oldest. */
+  /** Returns up to {@code max} candidates, with parked work first and otherwise in log order. */
   Queue<Candidate> find(String id, int max) {
     NavigableSet<Candidate> first =
         new TreeSet<>(
@@ -81,15 +81,17 @@ record PendingWorkSearch(
   /**
    * What is known about a pending item before its record is read.
    *
-   * @param target the receiving type of a sent message; null for all that is stored as a timer
-   * @param isListed whether the progress has the reason of the latest failure
+   * @param target the receiving type of an outgoing message, or null for work that is stored as a
+   *     timer
+   * @param isListed whether the item is in the leader's list of parked work, so that {@code
+   *     progress} contains the reason for its latest failure
    */
   record Candidate(
       long offset, String target, Progress progress, boolean isEndless, boolean isListed) {
     /**
-     * Returns nothing for the work of another machine, whose ID has the same hash.
+     * Describes the item, unless it belongs to another state machine whose ID has the same hash.
      *
-     * @param record null if it cannot be read
+     * @param record the item's log record, or null if the record is unreadable
      */
     Optional<Work> describe(String id, Record record) {
       if (record == null) {

@@ -40,7 +40,7 @@ final class TimelineEntryDecoder {
     this.timerKeyPrefix = TimerRecord.keyOf(id, "");
   }
 
-  /** Returns nothing for a part of a snapshot. */
+  /** Returns the entry for an event, or nothing if the record is part of a snapshot. */
   Optional<Entry> eventIn(Record record) {
     String number = String.valueOf(StreamLinkHeader.in(record.headers()).number());
     return Optional.ofNullable(MachineRecords.eventOf(record.value(), record.headers()))
@@ -95,7 +95,10 @@ final class TimelineEntryDecoder {
     return failure != null && failure.kind() == StoredFailure.Kind.DISCARDED;
   }
 
-  /** Returns whether this record of some work says that the work's handler has run. */
+  /**
+   * Returns whether the record is the tombstone of work that ended with a result or a failure, as
+   * opposed to being cancelled or discarded.
+   */
   static boolean endsWithHandler(Record record) {
     if (record.value() != null) {
       return false;

@@ -34,13 +34,18 @@ import java.util.function.Consumer;
  * <p>Invariant: consecutive pages cover adjacent ranges of offsets, so no entry appears twice.
  */
 final class TimelineReader {
-  /** Snapshots count too, because a large snapshot has many records. */
+  /**
+   * The maximum number of linked records that are read for one page. Snapshot records count as well
+   * as events, because a large snapshot has many.
+   */
   private static final int MAX_LINKS = 50;
 
   private static final int MAX_ENTRIES = 200;
   private static final long SCAN_BYTES = 4L << 20;
 
-  /** The least that a fetch is charged, which bounds the number of fetches. */
+  /**
+   * Each fetch uses up at least this much of the scan budget, which bounds the number of fetches.
+   */
   private static final int MIN_FETCH_BYTES = 1 << 10;
 
   /** How many offsets are scanned before the first anchor, for work that preceded every event. */
@@ -75,7 +80,9 @@ final class TimelineReader {
     followLink();
   }
 
-  /** Unlike recovery, this continues behind snapshots. */
+  /**
+   * Reads the state machine's next older record. Unlike recovery, it does not stop at a snapshot.
+   */
   private void followLink() {
     if (nextLink < 0 || links.size() == MAX_LINKS) {
       startScan();
@@ -158,8 +165,9 @@ final class TimelineReader {
   }
 
   /**
-   * The log has a step's events before the tombstone of the call or timer that caused them. This
-   * reverses the two, or an order would seem to ship before its payment had completed.
+   * Returns the entries in display order. In the log, a handler's events precede the tombstone of
+   * the call or timer that triggered the handler. This method swaps them, or an order would seem to
+   * ship before its payment had completed.
    */
   private List<Entry> newestFirst() {
     List<Entry> ordered = new ArrayList<>();
@@ -198,7 +206,8 @@ final class TimelineReader {
 
   private void finish() {
     long link = Objects.requireNonNullElse(links.lower(start), nextLink);
-    // Without events, only a page that finds nothing tells where the history begins.
+    // Without linked events, the start of the history is unknown, so offer older pages until one of
+    // them is empty.
     boolean mayHaveOlder =
         link >= 0 || isFull || (links.isEmpty() && !entries.isEmpty() && start > 0);
     String older = mayHaveOlder ? new Cursor(link, start).toString() : "";

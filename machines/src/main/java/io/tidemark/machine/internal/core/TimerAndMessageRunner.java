@@ -30,13 +30,18 @@ import java.nio.ByteBuffer;
 final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageReceiver.Runner {
   /** The operations of {@code CommandExecutor} that this class needs. */
   interface Leader<S> {
-    /** Starts to load the machine, and returns null, if it is not in the heap. */
+    /**
+     * Returns the state including uncommitted events, or null if the caller must wait. A passivated
+     * state machine starts to load.
+     */
     MachineState<S> newest(String id);
 
     /**
-     * @param fired the cancellation of the timer that has sent the command; or null
-     * @param received the message that has the command; or null
-     * @param key of the command's idempotency key; or null
+     * Runs a command, appends its effects and returns the serialized reply.
+     *
+     * @param fired the tombstone of the timer that triggered the command, or null
+     * @param received the message that carried the command, or null
+     * @param key the state machine's ID combined with the command's idempotency key, or null
      */
     ByteBuffer run(
         MachineState<S> tip,
@@ -76,7 +81,8 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
   @Override
   public boolean mayFire() {
     ReplicatedStateContext host = parts.host;
-    // The locks of the lost cluster must expire even before the restore is finished.
+    // A restore pauses timers, except those of locks: locks whose holders ran in the original
+    // cluster must expire even before the restore is finished.
     boolean isPaused =
         host.pausesSideEffects()
             && !TopicName.LOCKS.equals(TopicName.MACHINES + parts.logic.name());
@@ -176,7 +182,7 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
       run(envelope.to(), ParkedMessages.NAME, envelope.payload(), null, message);
       return true;
     } catch (MachineFailure e) {
-      // Its timer tries again at once, and reports the failure.
+      // The caller parks the message as a timer, whose immediate retry reports the failure.
       return false;
     }
   }

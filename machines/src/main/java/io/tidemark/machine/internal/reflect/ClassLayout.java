@@ -28,7 +28,9 @@ import java.util.stream.Stream;
  *     a Scala case class; otherwise empty
  */
 record ClassLayout(Kind kind, List<Part> parts) {
-  /** The first kind whose type fits is that of a class. */
+  /**
+   * How objects are traversed. The order matters, because a class gets the first kind that matches.
+   */
   enum Kind {
     NUMBER(Number.class),
     BOOLEAN(Boolean.class),
@@ -57,14 +59,14 @@ record ClassLayout(Kind kind, List<Part> parts) {
   }
 
   /**
-   * @param holdsCases whether its declaration names a sealed type of the application
+   * @param holdsCases whether the field's declared type mentions a sealed type of the application
    */
   record Part(Field field, int nameHash, boolean holdsCases) {
     boolean isWhole() {
       return field.getType() == long.class || field.getType() == int.class;
     }
 
-    /** Like {@link #in}, without an object for the number. */
+    /** Like {@link #in} for an int or long field, but without boxing. */
     long wholeIn(Object owner) {
       try {
         return field.getLong(owner);
@@ -86,7 +88,10 @@ record ClassLayout(Kind kind, List<Part> parts) {
       Pattern.compile(
           "java\\.time\\.\\w+|java\\..*\\.(Character|UUID|URI|Currency|Locale|BitSet|AtomicBoolean|Optional\\w+)");
 
-  /** Their fields are closed, are caches, or lead to a whole actor system. */
+  /**
+   * Library classes whose fields are not traversed, because they are inaccessible, are caches, or
+   * lead to a whole actor system.
+   */
   private static final Pattern IS_OF_LIBRARY =
       Pattern.compile(
           "(java|javax|jdk|sun|scala|akka|org.apache|org.joda|io.vavr|com.google|.*protobuf\\w*)[.].*");

@@ -36,7 +36,8 @@ public final class HeapSizeEstimator {
   private HeapSizeEstimator() {}
 
   /**
-   * @param serializedBytes stands for the parts that cannot be visited
+   * @param serializedBytes the state's stored size, from which the heap size is estimated if parts
+   *     of the state cannot be visited
    */
   public static long of(Object state, long serializedBytes) {
     HeapSizeEstimator size = new HeapSizeEstimator();

@@ -27,7 +27,10 @@ import scala.jdk.javaapi.CollectionConverters;
  * and of the order of sets, maps and fields. Fields that are null, zero or empty do not contribute.
  */
 public final class StateFingerprint {
-  /** A machine with more events has a snapshot, and replicas compare all of that. */
+  /**
+   * The larger budget applies below this number of events, and at each multiple of it. Longer
+   * histories get snapshots, which replicas compare in full.
+   */
   private static final int THOROUGH_EVENTS = 64;
 
   private static final int THOROUGH_VALUES = 4_096;
@@ -35,12 +38,15 @@ public final class StateFingerprint {
   private static final int BYTES_PER_VALUE = 16;
   private static final int MAX_DEPTH = 32;
 
-  /** How many more values it may visit. */
+  /** How many more values may be hashed. */
   private int budget;
 
   private int depth;
 
-  /** Whether a class's name is stored in this place. Elsewhere, it can change without a version. */
+  /**
+   * Whether the current value is stored with its class name, so that the name can be hashed. Other
+   * classes can be renamed without raising the version, which must not change the hash.
+   */
   private boolean isNamed = true;
 
   private boolean hasSkipped;
@@ -58,7 +64,7 @@ public final class StateFingerprint {
   }
 
   /**
-   * @param events how many the machine has had
+   * @param events the number of events applied to the state machine, which selects the budget
    */
   public static int of(Object state, long events, ValueConverters converters) {
     boolean isThorough = events < THOROUGH_EVENTS || events % THOROUGH_EVENTS == 0;
@@ -102,7 +108,10 @@ public final class StateFingerprint {
     return mix(time.getEpochSecond()) + time.getNano();
   }
 
-  /** Its offset and local time change when an update of the JDK has new rules for its zone. */
+  /**
+   * Hashes only the instant and the zone ID, because the offset and local time can change when a
+   * JDK update brings new time zone rules.
+   */
   private static int zoned(ZonedDateTime time) {
     return instant(time.toInstant()) + time.getZone().getId().hashCode();
   }
@@ -124,7 +133,7 @@ public final class StateFingerprint {
 
   private int hashByLayout(Object value) {
     if (converters.hides(value)) {
-      // Its fields may be caches, and running its converter has no bounded cost.
+      // Skip a value with a converter: its fields may be caches, and converting it may be slow.
       return skipped(0);
     }
     ClassLayout layout = ClassLayout.of(value.getClass());
@@ -158,7 +167,7 @@ public final class StateFingerprint {
     return mix(value.longValue() + Double.doubleToLongBits(value.doubleValue()));
   }
 
-  @SuppressWarnings("JavaUtilDate") // The application has chosen it.
+  @SuppressWarnings("JavaUtilDate") // The application's state may contain a java.util.Date.
   private static int date(Object value) {
     return mix(((java.util.Date) value).getTime());
   }
@@ -194,7 +203,7 @@ public final class StateFingerprint {
 
   private int scalaCollection(scala.collection.Iterable<?> all) {
     if (all.sizeCompare(budget) > 0) {
-      // A linked list would have to count its elements.
+      // Do not use a sequence's size, which takes linear time to compute for a linked list.
       return skipped(all instanceof scala.collection.immutable.Seq ? 1 : all.size());
     }
     return elements(
@@ -203,7 +212,10 @@ public final class StateFingerprint {
         all instanceof scala.collection.Seq);
   }
 
-  /** Each element gets the same share, so that their order does not decide what is visited. */
+  /**
+   * Gives each element an equal share of the budget, so that iteration order cannot affect which
+   * values are hashed.
+   */
   private int elements(Iterator<?> all, int size, boolean isOrdered) {
     int rest = budget;
     int share = budget / Math.max(1, size);
@@ -217,9 +229,10 @@ public final class StateFingerprint {
     return hash;
   }
 
-  /** The parameters of a case class leave out its lazy values. */
+  /** Hashes a Scala case class by its constructor parameters, which excludes its lazy values. */
   private int product(scala.Product value, ClassLayout layout) {
-    // Options and tuples have their elements' declarations from the field around them.
+    // For the elements of an option or tuple, the enclosing field's declaration decides whether
+    // class names are stored.
     boolean wrapsCases = isNamed && value.getClass().getName().startsWith("scala.");
     int hash =
         isNamed || value instanceof scala.util.Either || value.productArity() == 0

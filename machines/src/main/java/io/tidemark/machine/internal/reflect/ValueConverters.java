@@ -25,7 +25,9 @@ public final class ValueConverters {
       Function<Object, Object> toStored,
       Function<Object, Object> fromStored) {}
 
-  /** A subclass comes before its supertypes. */
+  /**
+   * The converters, with subclasses before their supertypes so that the first match is the best.
+   */
   private final Converter[] all;
 
   private ValueConverters(List<Converter> all) {

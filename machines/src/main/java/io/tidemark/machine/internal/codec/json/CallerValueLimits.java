@@ -14,13 +14,15 @@ import java.util.Locale;
  * application's own code creates.
  */
 public final class CallerValueLimits {
-  /** Each level takes stack, and each nested set hashes everything inside of it once more. */
+  /**
+   * Deep nesting could overflow the stack, and each nested set hashes all of its contents again.
+   */
   private static final int MAX_DEPTH = 100;
 
   /** Adding 1 to the short number 1e999999999 would compute a billion digits. */
   private static final int MAX_DIGITS = 1_000;
 
-  /** The JDK caches the locales that it has parsed. */
+  /** The JDK caches the locales that it has parsed, so long language tags could fill the heap. */
   private static final int MAX_LANGUAGE_TAG_LENGTH = 255;
 
   private CallerValueLimits() {}

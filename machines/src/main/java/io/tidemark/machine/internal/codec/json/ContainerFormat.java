@@ -50,10 +50,10 @@ final class ContainerFormat implements JsonFormat {
   private final List<ContainerType> allowed;
   private final Class<?> keyClass;
 
-  /** Of a map's keys, or of a collection's elements. */
+  /** The format of a map's keys, or of a collection's elements. */
   private final JsonFormat keys;
 
-  /** Null unless it is a map. */
+  /** The format of a map's values, or null for other containers. */
   private final JsonFormat values;
 
   private final boolean isOfCallers;
@@ -197,7 +197,10 @@ final class ContainerFormat implements JsonFormat {
         && !viewed.getComparator().equals(Comparator.reverseOrder());
   }
 
-  /** These classes can also wrap a sorted map, and do not show that. */
+  /**
+   * Returns whether the elements are sorted by hash code. A {@code MapPSet} or {@code MapPBag} can
+   * also wrap a sorted map, whose order would be lost, and only the iteration order reveals that.
+   */
   private static boolean isInHashOrder(Collection<?> elements) {
     int last = Integer.MIN_VALUE;
     for (Object each : elements) {
@@ -226,7 +229,10 @@ final class ContainerFormat implements JsonFormat {
                     sorted.getClass().getSimpleName()));
   }
 
-  /** A name must not look like a tag. And Jackson does not read half of a surrogate pair in it. */
+  /**
+   * Returns whether all keys can be JSON field names. A key must not look like the wrapper's class
+   * tag, nor contain surrogates, since Jackson cannot read an unpaired one in a name.
+   */
   private static boolean hasPlainKeys(Collection<?> entries, ScalarFormat names) {
     for (Object each : entries) {
       Object key = ((Map.Entry<?, ?>) each).getKey();

@@ -41,7 +41,7 @@ record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements Jso
         JsonMappers.create()
             .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
             .enable(com.fasterxml.jackson.databind.SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
-            // It allows no class, so that the JSON cannot name one.
+            // This validator allows no class, so the JSON cannot choose one to instantiate.
             .setPolymorphicTypeValidator(BasicPolymorphicTypeValidator.builder().build());
 
     static final ObjectMapper OF_CALLERS =
@@ -97,7 +97,7 @@ record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements Jso
     return Mapper.JSON.writerFor(type).writeValueAsBytes(value);
   }
 
-  /** The class has understood the JSON if it writes the same again. */
+  /** Deserializes the JSON, and detects dropped data by serializing the result and comparing. */
   private Object valueOf(byte[] json) throws IOException {
     Map<String, Integer> balance = new TreeMap<>();
     count(json, 1, balance);
@@ -117,7 +117,10 @@ record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements Jso
     return value;
   }
 
-  /** Positions in arrays do not count, because a set may have another order in each JVM. */
+  /**
+   * Adds {@code sign} to the count of each pair of field name and value in the JSON. Array
+   * positions are ignored, because a set may have a different order in each JVM.
+   */
   private void count(byte[] json, int sign, Map<String, Integer> balance) throws IOException {
     try (JsonParser in = JsonFormatRunner.FACTORY.createParser(json)) {
       while (in.nextToken() != null) {
@@ -136,7 +139,10 @@ record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements Jso
     }
   }
 
-  /** Jackson also converts strings and map keys to numbers, and parses up to the first mistake. */
+  /**
+   * Detects strings and map keys that need the length limit for numbers. Jackson may convert them
+   * to numbers too, and parses up to the first invalid character.
+   */
   private static boolean looksNumeric(String text) {
     String trimmed = text.trim();
     return !trimmed.isEmpty()

@@ -29,7 +29,8 @@ import java.util.function.Supplier;
  */
 public final class JsonFormatResolver {
   /**
-   * @param isCase whether the class is known already, and not one of its subclasses
+   * @param isCase whether the type is the value's exact class, rather than a declared type that may
+   *     also hold subclasses
    */
   private record Key(JavaType type, boolean isCase) {}
 
@@ -38,12 +39,12 @@ public final class JsonFormatResolver {
   private final ClassLoader loader;
   private final Map<Key, JsonFormat> resolved = new ConcurrentHashMap<>();
 
-  /** The types that are being examined. A type may contain itself. */
+  /** The types whose formats are being built, to stop the recursion when a type contains itself. */
   private final Set<Key> resolving = new HashSet<>();
 
   /**
-   * @param later the changes since that version
-   * @param ofObject what a field of type {@code Object} may hold
+   * @param later the changes made after the schema version that this resolver reads and writes
+   * @param ofObject which classes a field of type {@code Object} may hold
    */
   public JsonFormatResolver(
       SchemaHistory later, PolymorphicFormat.Others ofObject, ClassLoader loader) {
@@ -132,7 +133,8 @@ public final class JsonFormatResolver {
       return new JacksonAnnotatedFormat(type, isOfCallers);
     } else if (!isCase
         && (EnumConstants.isEnum(raw) || !TypeIntrospection.casesOf(raw).equals(List.of(raw)))) {
-      // An enum of Scala keeps its format when it gets its first case with parameters.
+      // Scala enums always use this format, so that their stored values remain readable when the
+      // first case with parameters is added.
       PolymorphicFormat cases = cases(type, PolymorphicFormat.Others.NONE);
       TypeIntrospection.casesOf(raw).forEach(it -> ofCase(cases.declare(it).type()));
       return cases;

@@ -38,7 +38,8 @@ public final class JsonFormatRunner {
           .build();
 
   /**
-   * A parser remembers names, and buffers grow. Replacing them after this many bytes bounds both.
+   * Parsers and generators are replaced after this many bytes, which bounds their buffers and the
+   * parser's table of field names.
    */
   private static final int REUSED_BYTES = 64 << 10;
 

@@ -36,10 +36,11 @@ public final class ObjectFormat implements JsonFormat {
   private static final int REMOVED = -1;
 
   /**
-   * A field.
+   * One field of the class.
    *
-   * @param index among today's fields, or {@link #REMOVED}
-   * @param fixed its value on the side that lacks it
+   * @param index the position among the current class's fields, or {@link #REMOVED}
+   * @param fixed the initial value of a field that was added later, or the substitute that is
+   *     written for a removed field
    */
   private record Slot(SerializedString encodedName, int index, JsonFormat format, Object fixed) {
     Slot(String name, int index, JsonFormat format, Object fixed) {
@@ -63,12 +64,14 @@ public final class ObjectFormat implements JsonFormat {
   private final boolean needsEqualsCheck;
 
   /**
-   * Whether a release between that version and today would not get a removed field's substitute.
+   * Whether a field was added after this schema version and then removed with a substitute other
+   * than its initial value. This version cannot be written then, because a release that has the
+   * field would read the initial value instead of the substitute.
    */
   private boolean lacksSubstitute;
 
   /**
-   * @param later the changes of its fields since that version, newest first
+   * @param later the changes to the class's fields after this schema version, newest first
    */
   ObjectFormat(
       JavaType declared,
@@ -277,7 +280,9 @@ public final class ObjectFormat implements JsonFormat {
     return creator.create(type, values);
   }
 
-  /** Continues at the current token, after the fields that came in the order of this code. */
+  /**
+   * Reads the remaining fields by name, after the first {@code inOrder} came in the expected order.
+   */
   private void readInAnyOrder(Object[] values, int inOrder, JsonParser in) throws IOException {
     boolean[] seen = new boolean[stored.size()];
     Arrays.fill(seen, 0, inOrder, true);

@@ -39,7 +39,7 @@ public final class PolymorphicFormat implements JsonFormat {
     /** Numbers, texts, times and collections. */
     STANDARD,
 
-    /** Also each other class, by its full name. Never for bytes that a caller has written. */
+    /** Any class, stored under its full name. Never use this for bytes from a client. */
     ALL
   }
 
@@ -48,7 +48,7 @@ public final class PolymorphicFormat implements JsonFormat {
     private final String name;
     private final JavaType type;
 
-    /** Found at its first use, because a class with a serializer of its own may have none. */
+    /** Resolved on first use, because a class with its own serializer may have no JSON format. */
     private volatile JsonFormat format;
 
     private Case(String name, JavaType type) {

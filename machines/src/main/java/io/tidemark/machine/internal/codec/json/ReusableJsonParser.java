@@ -35,14 +35,14 @@ final class ReusableJsonParser {
     Object value = in.nextToken() == null ? null : format.read(in);
     int unread = source.available() + in.releaseBuffered(DISCARD);
     source.json = null;
-    // Only the space may be left.
+    // Any unread byte besides the separating space would be parsed as part of the next value.
     if (value == null || unread > 1 || !in.getParsingContext().inRoot()) {
       throw new CodecException("the bytes are not one value of JSON");
     }
     return value;
   }
 
-  /** Of all values so far. */
+  /** Returns the total size of the values parsed so far. */
   long bytes() {
     return bytes;
   }

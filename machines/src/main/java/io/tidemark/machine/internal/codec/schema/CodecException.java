@@ -7,7 +7,9 @@ import com.fasterxml.jackson.core.JsonParseException;
  * JSON does not match the class that should read it.
  */
 public final class CodecException extends IllegalArgumentException {
-  /** The end of a list of remedies. It is the only one for a class that the user cannot change. */
+  /**
+   * The last remedy in an error message, which works even for a class that the user cannot change.
+   */
   public static final String OR_CONVERTER =
       ", or register a ValueConverter for the class (see MachineType.withConverter)";
 
@@ -44,7 +46,7 @@ public final class CodecException extends IllegalArgumentException {
 
   public static String reasonOf(Exception failure) {
     if (failure instanceof JsonParseException it) {
-      // Its line and column count from the first value of a reused parser.
+      // Omit the line and column, which are misleading because parsers are reused across values.
       return "invalid JSON: " + it.getOriginalMessage();
     }
     return failure instanceof CodecException ? failure.getMessage() : failure.toString();

@@ -72,7 +72,10 @@ public record ContainerType(Class<?> type, Order order, Function<Content, Object
     return Map.class.isAssignableFrom(type) || scala.collection.Map.class.isAssignableFrom(type);
   }
 
-  /** Returns null for a value that is no container. Its class need not be one that is stored. */
+  /**
+   * Returns the elements of any container, even one that cannot be stored, or null for other
+   * values.
+   */
   public static Collection<?> elementsOf(Object value) {
     if (value instanceof Collection<?> it) {
       return it;
@@ -136,7 +139,9 @@ public record ContainerType(Class<?> type, Order order, Function<Content, Object
         : Spliterators.emptySpliterator();
   }
 
-  /** Whether a new container has these very elements or keys, in this order. */
+  /**
+   * Returns whether a rebuilt container iterates over the same element or key instances in order.
+   */
   public static boolean hasOrder(Object created, Collection<?> elements) {
     boolean isMap = isMap(created.getClass());
     Iterator<?> expected = elements.iterator();

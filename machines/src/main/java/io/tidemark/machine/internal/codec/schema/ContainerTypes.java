@@ -57,7 +57,7 @@ import org.pcollections.TreePVector;
  * codec can rebuild. A replica that restores a snapshot must get collections that behave like the
  * leader's, so each supported class has an explicit factory here.
  */
-@SuppressWarnings({"unchecked", "rawtypes", "JdkObsolete"}) // It creates what applications have.
+@SuppressWarnings({"unchecked", "rawtypes", "JdkObsolete"}) // Applications use these classes.
 public final class ContainerTypes {
   /**
    * JSON without a class tag is read as the first entry that fits the declared type. Reordering
@@ -138,7 +138,8 @@ public final class ContainerTypes {
                       AmortizedPQueue.class,
                       INSERTED,
                       it -> AmortizedPQueue.empty().plusAll(it.elements())),
-                  // Among keys with the same hash code, these put the newest one first.
+                  // These classes put the newest of colliding keys first, so inserting in reverse
+                  // restores the stored order.
                   new ContainerType(
                       HashPMap.class, NONE, it -> HashTreePMap.from(it.reversed().asMap())),
                   new ContainerType(
@@ -174,7 +175,9 @@ public final class ContainerTypes {
         }
       };
 
-  /** By their stored names. The natural order has none. */
+  /**
+   * The supported comparators by stored name. The natural order is the default and needs no name.
+   */
   public static final Map<String, Comparator<?>> COMPARATORS = comparators();
 
   private ContainerTypes() {}
@@ -249,8 +252,9 @@ public final class ContainerTypes {
   }
 
   /**
-   * The order of a hash table depends on its capacity, which it hides, and for enums on the JVM. If
-   * no likely capacity gives the stored order, its linked subclass does.
+   * Rebuilds a hash table with the stored iteration order. That order depends on the unknown
+   * capacity and, for enums, on the JVM. If no likely capacity reproduces it, the linked subclass
+   * is used.
    */
   private static Object hashed(
       Content content, IntFunction<Object> withCapacity, Supplier<Object> linked) {

@@ -16,13 +16,13 @@ public final class EnumConstants {
     return type.isEnum() || !constantsOf(type).isEmpty();
   }
 
-  /** Whether it is the anonymous class of some constants. */
+  /** Returns whether this is an anonymous class that a compiler generated for enum constants. */
   static boolean isOfConstant(Class<?> type) {
     return type.getSuperclass() != null && type.getSuperclass().isEnum()
         || has(type, "scala.runtime.EnumValue");
   }
 
-  /** By their names. Empty for any other class. */
+  /** Returns an enum's constants by name, or an empty map if the class is not an enum. */
   public static Map<String, Object> constantsOf(Class<?> type) {
     Map<String, Object> all = new LinkedHashMap<>();
     if (type.isEnum()) {
@@ -33,7 +33,7 @@ public final class EnumConstants {
     return all;
   }
 
-  /** By name, because the library of Scala 2 lacks these traits. */
+  /** Checks for a Scala 3 trait by name, because the Scala 2 library does not contain it. */
   private static boolean has(Class<?> type, String trait) {
     return Stream.of(type.getInterfaces()).anyMatch(it -> it.getName().equals(trait));
   }

@@ -60,7 +60,10 @@ public final class HashCollisionLimit {
     }
   }
 
-  /** Comparing a chain of such entries takes exponential time, even without a collision. */
+  /**
+   * Rejects a null value whose key is expensive to compare. A map's {@code equals} looks such a key
+   * up twice, so nested entries take exponential time even without a collision.
+   */
   private static void checkEntry(Map.Entry<?, ?> entry) {
     if (entry.getValue() == null && costOf(entry) > MAX_COLLISIONS) {
       throw new CodecException(

@@ -17,14 +17,17 @@ import java.util.stream.Stream;
  * throws on JSON that it does not fully understand.
  */
 public interface JsonFormat {
-  /** Invents the parts of a sample. */
+  /** Supplies the values from which example JSON is built. */
   interface Sampler {
     String of(JsonFormat part);
 
-    /** For a class with a serializer of its own. */
+    /** Guesses example JSON for a class that has its own serializer. */
     String guess(JavaType type);
 
-    /** Some of them may be values of that class. */
+    /**
+     * Returns candidate strings, of which the caller must select those that are valid for the
+     * class.
+     */
     Stream<String> textsFor(Class<?> type);
 
     Optional<String> oneOf(Stream<String> choices);
@@ -32,7 +35,7 @@ public interface JsonFormat {
 
   void write(Object value, JsonGenerator out) throws IOException;
 
-  /** Begins at the value's first token, and ends at its last one. */
+  /** Reads a value. The parser must be at the value's first token, and is left at its last. */
   Object read(JsonParser in) throws IOException;
 
   /** Returns example JSON, which the application's constructors may still reject. */

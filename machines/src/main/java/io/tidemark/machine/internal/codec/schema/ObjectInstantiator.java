@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  *     which is returned instead of a new object
  */
 public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingleton) {
-  /** A modifier that Java 17 does not name. */
+  /** The class modifier bit for enums, which has no public constant in Java 17. */
   private static final int ENUM = 0x4000;
 
   interface Call {

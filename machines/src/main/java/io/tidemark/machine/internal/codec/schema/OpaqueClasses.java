@@ -21,7 +21,10 @@ import java.util.stream.Stream;
  * ValueConverter} that turns it into a plain value.
  */
 public final class OpaqueClasses {
-  /** Even where their fields could be copied, the library's next release may rename them. */
+  /**
+   * Libraries whose classes are not stored field by field, because their next release may rename
+   * the fields.
+   */
   private static final Pattern LIBRARIES =
       Pattern.compile(
           "(com.google.(common|gson|protobuf)|com.fasterxml|io.vavr|org.joda|org.eclipse.collections|kotlinx)[.].*");
@@ -53,7 +56,10 @@ public final class OpaqueClasses {
     return TRAITS.get(type).hasEquals();
   }
 
-  /** Only the class's {@code equals} can tell whether such fields are caches or contents. */
+  /**
+   * Returns whether the class has transient fields other than lazy values. Only its {@code equals}
+   * can tell whether they are caches or contents.
+   */
   public static boolean hasTransientFields(Class<?> type) {
     return TRAITS.get(type).hasTransientFields();
   }

@@ -73,14 +73,17 @@ final class ScalaContainerTypes {
 
   private ScalaContainerTypes() {}
 
-  /** The class in {@link #ALL} that stands for the value; else its own. */
+  /**
+   * Returns the class in {@link #ALL} as which the value is stored, or else the value's own class.
+   */
   static Class<?> classOf(Object value) {
     for (ContainerType each : ALL) {
       if (!each.type().isInterface() && each.type().isInstance(value)) {
         return each.type();
       }
     }
-    // A map with a default value, and a set with an order of its own, are more than their elements.
+    // Exclude maps with a default value and sets with a custom order, which cannot be rebuilt from
+    // their elements alone.
     if (value instanceof Set<?> set && ContainerType.comparatorOf(set) == null) {
       return set.size() <= SMALL || Set.from(set.iterator()).iterator().sameElements(set.iterator())
           ? Set.class

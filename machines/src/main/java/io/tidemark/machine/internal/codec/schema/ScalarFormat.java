@@ -56,7 +56,7 @@ public record ScalarFormat(
 
   private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
-  @SuppressWarnings("JavaUtilDate") // Applications still have them.
+  @SuppressWarnings("JavaUtilDate") // Applications still use java.util.Date.
   public static final Map<Class<?>, ScalarFormat> ALL =
       Stream.of(
               text(String.class, it -> it),
@@ -87,7 +87,8 @@ public record ScalarFormat(
               text(LocalDateTime.class, LocalDateTime::parse),
               text(OffsetTime.class, OffsetTime::parse),
               text(OffsetDateTime.class, OffsetDateTime::parse),
-              // Its text changes with the rules of its zone, and it must stay readable then.
+              // Do not require the text to print back identically, or stored values would become
+              // unreadable when the rules of their time zone change.
               new ScalarFormat(
                       ZonedDateTime.class, Token.STRING, Object::toString, ZonedDateTime::parse)
                   .checked(),
@@ -183,7 +184,7 @@ public record ScalarFormat(
         parse);
   }
 
-  /** Scala's decimal carries the precision of later calculations. */
+  /** Includes a non-default {@code MathContext}, which sets the precision of later calculations. */
   private static String printDecimal(scala.math.BigDecimal it) {
     return bounded(it.mc().equals(MathContext.DECIMAL128) ? it.toString() : it + " " + it.mc());
   }

@@ -8,7 +8,7 @@ import java.util.function.UnaryOperator;
  * to read and write older schema versions.
  */
 public sealed interface SchemaChangeStep {
-  /** The first version that has it. */
+  /** Returns the version that introduced this change. */
   int version();
 
   Class<?> type();

@@ -56,7 +56,7 @@ final class ShortestDecimal {
     BigDecimal shortest = new BigDecimal(jdkText);
     if (shortest.precision() > uniqueDigits) {
       BigDecimal exact = new BigDecimal(value);
-      // The notation always has room for two digits.
+      // Stop at two digits, because Java's notation always prints at least two.
       for (int digits = shortest.precision(); digits >= 2; digits--) {
         Optional<BigDecimal> rounded = round(exact, digits, denotesValue);
         if (rounded.isEmpty()) {
@@ -69,7 +69,9 @@ final class ShortestDecimal {
   }
 
   /**
-   * The gap above a power of two is wider, so the decimal above may fit when the nearest does not.
+   * Rounds to this many digits, if the result still parses to the same value. Floating-point
+   * numbers are further apart above a power of two, so rounding up may work when rounding to the
+   * nearest does not.
    */
   private static Optional<BigDecimal> round(
       BigDecimal exact, int digits, Predicate<String> denotesValue) {

@@ -104,7 +104,10 @@ public final class StructuralEquality {
         && (one instanceof Record || matchTransientFields(type, one, other));
   }
 
-  /** Equal values can have different stored forms, for example if these list a hash table. */
+  /**
+   * Compares values that have a converter. It prefers {@code equals}, because equal values can have
+   * different stored forms, for example if those list the entries of a hash table.
+   */
   private boolean matchConverted(Object one, Object other) {
     if (OpaqueClasses.hasEquals(one.getClass())) {
       return one.equals(other);
@@ -114,7 +117,8 @@ public final class StructuralEquality {
   }
 
   /**
-   * {@link #CLASSES} decides whether a value may be omitted, so any doubt counts as a difference.
+   * Compares transient fields through {@code equals}. Without that method, {@link #CLASSES} assumes
+   * a difference, because a false match would let the codec omit data.
    */
   private boolean matchTransientFields(Class<?> type, Object one, Object other) {
     return !OpaqueClasses.hasTransientFields(type)
@@ -155,7 +159,10 @@ public final class StructuralEquality {
     return true;
   }
 
-  /** A comparator without equals is known only by its class, and by the order that it gives. */
+  /**
+   * Compares the collections' comparators by class, because a comparator may not implement {@code
+   * equals}. The caller compares the order of the elements.
+   */
   private static boolean sortAlike(Object one, Object other) {
     Comparator<?> first = ContainerType.comparatorOf(one);
     Comparator<?> second = ContainerType.comparatorOf(other);
@@ -169,7 +176,8 @@ public final class StructuralEquality {
         && (ContainerType.isSet(value) || ContainerType.isMap(value.getClass()))) {
       return false;
     }
-    // Only for a copy, because the codec itself returns each Set.of as such a view.
+    // An ordered unmodifiable view counts as ordered only when checking a serializer's copy,
+    // because the JSON codec itself restores unordered sets as such views.
     if (mode == Mode.COPY
         && ContainerType.viewedBy(value).hasCharacteristics(Spliterator.ORDERED)) {
       return true;

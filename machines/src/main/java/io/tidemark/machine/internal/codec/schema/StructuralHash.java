@@ -21,7 +21,10 @@ final class StructuralHash {
   /** Keeps callers from computing collisions. It never affects the result of a comparison. */
   private static final long SALT = UUID.randomUUID().getLeastSignificantBits();
 
-  /** Protocol Buffers cache sizes and texts in ordinary fields, and have an exact equals. */
+  /**
+   * The classes that are compared with {@code equals}. They include Protocol Buffers messages,
+   * which cache sizes and strings in ordinary fields.
+   */
   private static final ClassValue<Boolean> OPAQUE =
       new ClassValue<>() {
         @Override

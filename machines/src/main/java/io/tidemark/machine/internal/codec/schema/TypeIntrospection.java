@@ -77,7 +77,7 @@ public final class TypeIntrospection {
         .orElse(erased);
   }
 
-  /** The class that an application would name, and not a subclass that only a library knows. */
+  /** Returns the class as which a value is stored, such as {@code List} for a private JDK list. */
   public static Class<?> classOf(Object value) {
     if (value instanceof Record) {
       return value.getClass();
@@ -212,7 +212,7 @@ public final class TypeIntrospection {
     if (!(owner instanceof Record)
         && owner instanceof scala.Product tuple
         && isTuple(owner.getClass())) {
-      // A tuple of primitives has them in a subclass.
+      // Scala's specialized tuples keep primitives in a subclass's fields, not in this field.
       return tuple.productElement(Integer.parseInt(field.getName().substring(1)) - 1);
     }
     try {

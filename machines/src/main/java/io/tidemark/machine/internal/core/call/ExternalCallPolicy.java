@@ -19,7 +19,7 @@ public record ExternalCallPolicy(
   public static final ExternalCallPolicy DEFAULT =
       new ExternalCallPolicy(64, 30_000, 1_000, 60_000, Long.MAX_VALUE, List.of());
 
-  /** A chain of causes can be cyclic. */
+  /** Limits the search through an exception's causes, which can form a cycle. */
   private static final int MAX_CAUSES = 16;
 
   public ExternalCallPolicy withConcurrency(int other) {
@@ -56,7 +56,7 @@ public record ExternalCallPolicy(
     return Math.max(1, concurrency / (firstAttemptsWait ? 8 : 2));
   }
 
-  /** Decides what follows when the attempt with this number fails. */
+  /** Decides whether a failed attempt is retried and, if not, why the failure is final. */
   public StoredFailure.Kind classify(long attempt, Throwable thrown) {
     if (thrown instanceof UnstorableResultException) {
       return StoredFailure.Kind.RESULT_NOT_STORED;
@@ -73,9 +73,9 @@ public record ExternalCallPolicy(
   }
 
   /**
-   * Returns the pause after the attempt with this number.
+   * Returns the backoff after a failed attempt. Attempts are counted from 1.
    *
-   * @param salt differs between calls, and determines the jitter
+   * @param salt a value that differs between calls and determines the jitter
    */
   public long backoffMs(long attempt, long salt) {
     long pauseMs =

@@ -42,7 +42,7 @@ public record ExternalCallProgress(
             .formatted(bytes, maxBytes));
   }
 
-  /** Describes an operator's discard, with the exception that has led to it. */
+  /** Returns the failure for a call that an operator discards, including its last exception. */
   public StoredFailure discarded() {
     return new StoredFailure(
         StoredFailure.Kind.DISCARDED,

@@ -35,7 +35,7 @@ final class IdempotencyKeyIndex {
     private long[] entries = new long[0];
     private int size;
 
-    /** The offset from which the first entry counts. */
+    /** The log offset to which the first entry's distance is added. */
     private long start;
 
     private long last;
@@ -50,7 +50,10 @@ final class IdempotencyKeyIndex {
   private KeyHash hash;
   private final long mask;
 
-  /** Null without keys, as in most types. An empty bucket is null, too. */
+  /**
+   * Null while the index is empty, since most types use no idempotency keys. An empty bucket is
+   * null too.
+   */
   private Bucket[] buckets;
 
   private long bytes;
@@ -79,9 +82,7 @@ final class IdempotencyKeyIndex {
     return Math.max(1, hashed >>> BUCKET_BITS);
   }
 
-  /**
-   * @param offset above all earlier ones
-   */
+  /** Adds a key, whose offset must be higher than the offsets of all keys added so far. */
   void add(ByteBuffer key, long offset) {
     long hashed = hashOf(key);
     Bucket bucket = bucketAt(bucketOf(hashed), offset);
@@ -144,7 +145,7 @@ final class IdempotencyKeyIndex {
     buckets = bytes == 0 ? null : buckets;
   }
 
-  /** Returns how many entries are left. */
+  /** Removes the bucket's entries below the offset, and returns how many entries are left. */
   private int trim(Bucket bucket, long offset) {
     int removed = 0;
     while (removed < bucket.size && bucket.start + (bucket.entries[removed] & MAX_GAP) < offset) {
@@ -161,7 +162,7 @@ final class IdempotencyKeyIndex {
     return removedBelow;
   }
 
-  /** The heap that it takes. */
+  /** Returns the estimated heap size of the index. */
   long bytes() {
     return buckets == null ? 0 : bytes + (long) Integer.BYTES * buckets.length;
   }

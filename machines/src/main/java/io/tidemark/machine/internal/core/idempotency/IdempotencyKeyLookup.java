@@ -31,19 +31,23 @@ final class IdempotencyKeyLookup {
   private static final int MAX_OPEN = 1_024;
   private static final int MAX_RESULT_BYTES = 1 << 20;
 
-  /** About what a result takes besides its key and its record. */
+  /** The estimated heap overhead of a cached result, excluding its key and its record. */
   private static final int RESULT_BYTES = 1_500;
 
   private static final long IDLE_NANOS = 10_000_000_000L;
 
   /**
-   * @param use null if the key has none, or after an error
+   * @param use the record of the latest command with the key, or null if there is none or the read
+   *     has failed
    */
   record Result(IdempotencyKeyRecord use, ErrorCode error, int bytes) {
     static final Result UNUSED = new Result(null, ErrorCode.NONE, 0);
   }
 
-  /** A newer use of the key makes another search, so no result is ever stale. */
+  /**
+   * The cache key of a lookup. It includes the candidate offsets, so a cached result no longer
+   * matches once another command has used the idempotency key.
+   */
   private record Search(ByteBuffer name, List<Long> candidates) {}
 
   private record Read(Search search, int candidate) {
@@ -59,7 +63,10 @@ final class IdempotencyKeyLookup {
   private final Queue<Read> queued = new ArrayDeque<>();
   private final List<Read> paused = new ArrayList<>();
 
-  /** The oldest first. The newest always stays, and waiting commands continue after each read. */
+  /**
+   * The cached results, oldest first. The newest is kept even if memory is full, so that the
+   * waiting command finds it when it is tried again after the read.
+   */
   private final Map<Search, Result> results = new LinkedHashMap<>();
 
   private long forgetAt;
@@ -71,7 +78,7 @@ final class IdempotencyKeyLookup {
     this.memory = host.memory(MemoryCategory.READS);
   }
 
-  /** Returns null while the caller must wait. */
+  /** Looks up an idempotency key, and returns null while its records have yet to be read. */
   Result find(ByteBuffer name) {
     Search search = new Search(name, index.candidates(name));
     Result result = search.candidates().isEmpty() ? Result.UNUSED : results.get(search);
@@ -100,7 +107,8 @@ final class IdempotencyKeyLookup {
   private void answered(Read read, ReadStreamResponse response) {
     Search search = read.search();
     if (read.offset() < index.removedBelow()) {
-      // The candidate has expired meanwhile, and the cleaner may have removed it.
+      // The key expired during the read, and compaction may have removed its record, so a read
+      // error must not fail the command.
       open.remove(search);
     } else if (response.error().isRetriable()) {
       paused.add(read);

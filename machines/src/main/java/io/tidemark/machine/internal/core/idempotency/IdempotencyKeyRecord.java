@@ -39,7 +39,10 @@ public record IdempotencyKeyRecord(
   static final List<Header> HEADERS = new StreamLinkHeader(-1, 0).headers(0);
   private static final int VERSION = 1;
 
-  /** The machine's ID and the key; null for a call without a key. No ID contains a zero. */
+  /**
+   * Joins the state machine's ID and the idempotency key with a zero byte, which no ID contains.
+   * Returns null for a request without an idempotency key.
+   */
   public static ByteBuffer nameOf(MachineCall call) {
     return call.key().isEmpty() ? null : MachineRecords.key(call.id() + "\0" + call.key());
   }
@@ -68,7 +71,7 @@ public record IdempotencyKeyRecord(
     return command == null ? out.toBuffer() : command.end(out);
   }
 
-  /** The buffers are views of the value. */
+  /** Decodes a record. The result shares its bytes with {@code value}. */
   public static IdempotencyKeyRecord read(ByteBuffer value) {
     FieldReader in = new FieldReader(value);
     NewerFormatException.check("idempotency key", (int) in.number(), VERSION);

@@ -56,10 +56,13 @@ public final class IdempotencyKeys {
   private final IdempotencyKeyIndex index;
   private final IdempotencyKeyLookup lookup;
 
-  /** The oldest first. */
+  /** The periods whose keys are still in the index, oldest first. */
   private final Deque<Period> periods = new ArrayDeque<>();
 
-  /** The uncommitted records by name. They never expire, so each key has at most one. */
+  /**
+   * The values of the uncommitted records, by state machine ID and idempotency key. A key does not
+   * expire while it is uncommitted, so it has at most one such record.
+   */
   private final Map<ByteBuffer, ByteBuffer> uncommitted = new HashMap<>();
 
   private boolean isRemoving;
@@ -105,8 +108,8 @@ public final class IdempotencyKeys {
   }
 
   /**
-   * Returns false if a command with this key may run. Otherwise ask {@link #replyTo}. It starts the
-   * reads that this needs.
+   * Returns whether an earlier command may have used the key, and starts the log reads needed to
+   * find out. If true, call {@link #replyTo} instead of running the command.
    */
   public boolean mayBeUsed(ByteBuffer name) {
     if (uncommitted.containsKey(name)) {
@@ -119,9 +122,10 @@ public final class IdempotencyKeys {
   }
 
   /**
-   * Returns the first reply of a key that {@link #mayBeUsed}, or null while the call must wait.
+   * Returns the original reply for a key that {@link #mayBeUsed}, or null while the key's record is
+   * being read.
    *
-   * @throws MachineFailure when the key belongs to another command, or its record is unreadable
+   * @throws MachineFailure if the key belongs to another command, or its record is unreadable
    */
   public ByteBuffer replyTo(MachineCall call, ByteBuffer name) {
     IdempotencyKeyRecord use = lastUse(name);
@@ -171,7 +175,9 @@ public final class IdempotencyKeys {
   }
 
   /**
-   * @param room the bytes that the command's group can still take
+   * Appends the key's record, with only a digest of the command if the command does not fit.
+   *
+   * @param room how many more bytes can be committed atomically with the command's events
    * @return the room that is left
    */
   public long append(
@@ -197,7 +203,7 @@ public final class IdempotencyKeys {
   }
 
   private long retentionMs() {
-    // Another release may have promised its callers a longer time.
+    // Use the longer retention, because another release may have promised it to its clients.
     long ms =
         Math.max(logic.settings().idempotencyMs(), host.hosting().retention().idempotencyMs());
     return Math.min(ms, MonotonicClusterTime.NEVER / 2);

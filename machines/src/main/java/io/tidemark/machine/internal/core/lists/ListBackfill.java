@@ -36,20 +36,24 @@ import java.util.function.Function;
  * state, evaluates the condition, and adds or removes the ID.
  */
 final class ListBackfill<S> {
-  /** Visits that wait for a load or a retry. */
+  /** The maximum number of state machines that may be waiting for a load or a retry. */
   private static final int MAX_OPEN = 16;
 
   private static final int FETCH_BYTES = 256 << 10;
 
-  /** Entries count as memory only from their commit on. */
+  /**
+   * The backfill pauses at this many uncommitted bytes. List entries count against the memory limit
+   * only once they are committed, so it could otherwise far exceed that limit.
+   */
   private static final int MAX_UNCOMMITTED_BYTES = 1 << 20;
 
   private static final long RETRY_NANOS = 1_000_000_000;
 
   /**
-   * What lists need of their leader.
+   * The leader's components that are needed to maintain lists.
    *
-   * @param newest a machine with its uncommitted events; null if it must be loaded
+   * @param newest returns a state machine's state including uncommitted events, or null if the
+   *     state machine must be loaded first
    */
   record Leader<S>(
       MachineLogic<S> logic,
@@ -65,7 +69,10 @@ final class ListBackfill<S> {
     /** Returns whether this release declares the list. If not, the backfill removes all entries. */
     boolean isDeclared();
 
-    /** May throw a {@link MachineFailure}. */
+    /**
+     * Adds or removes the state machine's ID according to the list's condition. May throw a {@link
+     * MachineFailure}.
+     */
     void correct(MachineState<S> tip);
 
     void note(String id, String problem);
@@ -86,7 +93,7 @@ final class ListBackfill<S> {
   private final List<String> retries = new ArrayList<>();
   private final Map<String, MachineFailure> failures = new LinkedHashMap<>();
 
-  /** Null after the last entry. */
+  /** The last existing list entry that has been checked, or null once all have been checked. */
   private String lastEntry = "";
 
   private long nextOffset;

@@ -26,7 +26,10 @@ public record ListRecord(String list, String id, boolean isPresent) {
     return new ListRecord(key.substring(2, zero), key.substring(zero + 1), record.value() != null);
   }
 
-  /** The version of the code that has filled the list; 0 during a fill; −1 for a removed list. */
+  /**
+   * Returns the version of the machine type that built the list, 0 during a backfill, or −1 for a
+   * removed list.
+   */
   public static int versionOf(Record status) {
     return status.value() == null ? -1 : (int) new FieldReader(status.value()).number();
   }

@@ -39,7 +39,7 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
   private final TimeSlice turn;
   private final int ownVersion;
 
-  /** Null if this code lacks the list. */
+  /** The list's condition, or null if this release does not declare the list. */
   private final Predicate<? super S> condition;
 
   private final Map<String, Uncommitted> uncommitted = new HashMap<>();
@@ -75,7 +75,10 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
     }
   }
 
-  /** A new list waits for all replicas (M17), because an older leader would remove it again. */
+  /**
+   * A new list is built only once all replicas have run this version (M17), because a leader with
+   * an older version would remove the list again.
+   */
   private boolean needsBackfill() {
     return version < 0
         ? leader.log().version() >= ownVersion
@@ -208,7 +211,8 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
 
   MachineFailure whyUnfilled() {
     if (version < 0 && !needsBackfill()) {
-      // Readers wait, because the version rises only a moment after the last node's start.
+      // Let readers retry instead of failing: the leader learns that all replicas run this version
+      // only a moment after the last node has started.
       return new MachineFailure(
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
           "it is new, and is filled when all replicas run version " + ownVersion);

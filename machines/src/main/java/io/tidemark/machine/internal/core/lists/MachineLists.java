@@ -37,7 +37,7 @@ public final class MachineLists<S> {
   private final class Stored {
     private final SortedIdSet ids = new SortedIdSet(memory);
 
-    /** As {@link ListRecord#versionOf} returns it. */
+    /** The version in the list's committed status record; see {@link ListRecord#versionOf}. */
     private int version = -1;
   }
 
@@ -79,7 +79,7 @@ public final class MachineLists<S> {
     }
   }
 
-  /** Call it before the epoch's first command. */
+  /** Creates the lists' writers. Call this before the first command of the leader epoch. */
   public void lead(ReplicatedStateLog log, Function<String, MachineState<S>> newest) {
     leads = true;
     var leader = new ListBackfill.Leader<>(logic, host, log, store, newest, problems, memory);
@@ -93,7 +93,7 @@ public final class MachineLists<S> {
     writers.clear();
   }
 
-  /** Runs the application's conditions, and returns the entries that a step must write. */
+  /** Evaluates the lists' conditions, and returns the records to append for a state change. */
   public List<ListRecord> changes(MachineState<S> before, MachineState<S> after) {
     if (writers.isEmpty()) {
       return List.of();
@@ -122,7 +122,10 @@ public final class MachineLists<S> {
     writers.values().forEach(ListWriter::timePassed);
   }
 
-  /** Returns null if only the leader knows the answer. */
+  /**
+   * Answers a request for a page of a list. A follower returns null if the list is not completely
+   * built, because only the leader knows why.
+   */
   public ByteBuffer page(MachineCall call) {
     ListPage.Request asked = MachineFailure.parsed(() -> ListPage.Request.of(call));
     if (isFilled(asked.list())) {
@@ -146,7 +149,7 @@ public final class MachineLists<S> {
         && !(leads && writers.get(list).isFilling());
   }
 
-  /** Returns null unless code of this version has filled the list. */
+  /** Returns all IDs of a list, or null unless the running version has completely built it. */
   public List<String> all(String list) {
     return isFilled(list)
         ? stored.get(list).ids.page("", "", Integer.MAX_VALUE, Integer.MAX_VALUE).ids()

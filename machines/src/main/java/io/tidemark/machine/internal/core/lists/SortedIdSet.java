@@ -22,13 +22,13 @@ import java.util.function.Predicate;
 final class SortedIdSet {
   private static final int MAX_IDS = 64;
 
-  /** An entry of the map, and its two texts without their characters. */
+  /** The heap overhead of a block: a map entry and two strings, excluding their characters. */
   private static final int BLOCK_BYTES = 128;
 
-  /** A higher character doubles the size of its text in the heap. */
+  /** The highest Latin-1 character. A string with a higher one takes two bytes per character. */
   private static final char MAX_NARROW = 0xff;
 
-  /** By their first IDs. */
+  /** The packed blocks, keyed by the first ID in each. */
   private final NavigableMap<String, String> blocks = new TreeMap<>();
 
   private final MemoryAccount memory;
@@ -64,7 +64,10 @@ final class SortedIdSet {
     put(ids.subList(split, ids.size()));
   }
 
-  /** The first IDs above one. The page ends with the ID that reaches a limit. */
+  /**
+   * Returns the first IDs above {@code after} that begin with the prefix. The page's last ID may
+   * take it beyond {@code maxChars}.
+   */
   ListPage page(String prefix, String after, int maxIds, int maxChars) {
     String first = blocks.floorKey(prefix.compareTo(after) > 0 ? prefix : after);
     List<String> found = new ArrayList<>();
@@ -83,7 +86,7 @@ final class SortedIdSet {
     return new ListPage(found, false);
   }
 
-  /** Removes a block; none for null. */
+  /** Removes the block that starts with this ID and returns its IDs, or an empty list for null. */
   private List<String> take(String first) {
     if (first == null) {
       return new ArrayList<>();

@@ -30,7 +30,7 @@ public record Delivery(
     AcceptedMessageIds.LastAcceptedId accepted) {
   private static final int VERSION = 1;
 
-  /** Metadata without a broker has no ID. */
+  /** Returns the cluster ID, or a zero UUID if the metadata does not contain one yet. */
   static UUID clusterOf(MetadataImage image) {
     return image.clusterId() == null ? new UUID(0, 0) : image.clusterId();
   }
@@ -53,7 +53,7 @@ public record Delivery(
   }
 
   /**
-   * @throws IllegalArgumentException when the bytes are no delivery
+   * @throws IllegalArgumentException if the bytes are not a valid delivery
    */
   public static Delivery decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);

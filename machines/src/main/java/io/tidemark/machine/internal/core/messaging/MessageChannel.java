@@ -45,7 +45,9 @@ public final class MessageChannel {
 
   private static final long MAX_PAUSE_NANOS = 500_000_000;
 
-  /** A pause is this fraction of the time since the last success. */
+  /**
+   * The retry backoff is the time for which deliveries have been failing, divided by this value.
+   */
   private static final int PAUSE_FRACTION = 16;
 
   private static final long STALLED_NANOS = 5_000_000_000L;
@@ -71,14 +73,14 @@ public final class MessageChannel {
 
   private boolean isClosed;
 
-  /** Null unless the last attempt has failed. */
+  /** Why the last delivery failed, or null if it did not fail. */
   private String failure;
 
   private long failingSince;
   private long retryAt;
 
   /**
-   * @param to null while the receiving type has no topic
+   * @param to the receiving partition, or null while the receiving type has no topic
    */
   MessageChannel(Sender sender, PartitionId to, Queue<Entry> queue, Runnable acknowledged) {
     this.sender = sender;
@@ -88,7 +90,10 @@ public final class MessageChannel {
     this.acknowledged = acknowledged;
   }
 
-  /** Saves a read of the log, if there is room. */
+  /**
+   * Caches a newly committed message so that it need not be read back from the log, unless memory
+   * is short or deliveries are failing.
+   */
   void offer(Record message) {
     if (failure == null && hasRoom()) {
       keep(message.offset(), message.value());

@@ -27,12 +27,17 @@ import java.util.function.Consumer;
  * (E4).
  */
 public final class MessageReceiver {
-  /** Runs messages. */
+  /** Runs received messages as commands of their state machines. */
   public interface Runner {
-    /** Returns whether the machine is in the heap. Otherwise it starts to load. */
+    /**
+     * Returns whether the state machine is ready for a message, and otherwise starts to load it.
+     */
     boolean prepare(String id);
 
-    /** Returns false if no load runs, and {@code then} will not either. */
+    /**
+     * Runs {@code then} once the state machine is loaded. Returns false, and never runs the
+     * callback, if no load can be started.
+     */
     boolean afterLoad(String id, Runnable then);
 
     /**
@@ -43,7 +48,7 @@ public final class MessageReceiver {
     void accept(ReceivedMessage message);
   }
 
-  /** A delivery without an answer. */
+  /** A received batch whose sender has not been answered yet. */
   private static final class PendingDelivery {
     private final Delivery delivery;
     private final List<MessageEnvelope> messages;
@@ -52,7 +57,7 @@ public final class MessageReceiver {
     private boolean hasPrefetched;
     private boolean awaitsLoad;
 
-    /** Null unless the next message was refused. */
+    /** Why the next message could be neither run nor parked, or null. */
     private MachineFailure refusal;
 
     PendingDelivery(Delivery delivery, Consumer<SessionResponse> answer) {
@@ -61,7 +66,7 @@ public final class MessageReceiver {
       this.answer = answer;
     }
 
-    /** Null after the last one. */
+    /** Returns the first message that is not yet accepted, or null if all are. */
     MessageEnvelope next() {
       return accepted < messages.size() ? messages.get(accepted) : null;
     }
@@ -123,7 +128,8 @@ public final class MessageReceiver {
       fresh.accepted++;
     }
     if (fresh.hasResults() && !sender.acknowledgeRequests(fresh.delivery)) {
-      // The answer covers only the duplicates, so the other messages are delivered again.
+      // Results must wait until their requests' acknowledgement is logged. Acknowledge only the
+      // duplicates, so that the sender delivers the other messages again.
       fresh.acknowledge();
       return;
     }
@@ -153,7 +159,7 @@ public final class MessageReceiver {
     return full == null ? null : SessionResponse.failed(ErrorCode.DISK_FULL, full);
   }
 
-  /** Continues the deliveries that wait for their turn, for a commit or for a machine. */
+  /** Continues the deliveries that were waiting for a time slice, a commit or a state machine. */
   public void resume() {
     if (!open.isEmpty()) {
       for (PendingDelivery pending : List.copyOf(open.values())) {
@@ -175,7 +181,8 @@ public final class MessageReceiver {
     boolean goesOn = true;
     while (goesOn) {
       goesOn = acceptNext(pending) && pending.next() != null && mayRun();
-      // As for commands, the largest possible step must still fit into the batch.
+      // End the atomic group of records while it is still small, or the largest possible effects of
+      // the next message might not fit into the same record batch.
       if (pending.accepted > recorded && (!goesOn || log.openBytes() >= host.maxBytes() / 12)) {
         recorded = pending.accepted;
         acceptedIds.append(pending.delivery.from(), pending.messages.get(recorded - 1), log);
@@ -234,7 +241,7 @@ public final class MessageReceiver {
     }
   }
 
-  /** The runtime refuses the open deliveries. */
+  /** Drops the unanswered deliveries. The replication layer sends their senders an error. */
   public void close() {
     open.clear();
   }

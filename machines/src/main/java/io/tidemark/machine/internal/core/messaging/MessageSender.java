@@ -49,12 +49,15 @@ public final class MessageSender {
   private final class Route {
     private final Target target;
 
-    /** Null while the type has none. */
+    /** The ID of the receiving type's topic, or null while that topic does not exist. */
     private final UUID topic;
 
     private final List<MessageChannel> channels = new ArrayList<>();
 
-    /** True at first, because this replica may have led before, and lost its last records. */
+    /**
+     * Whether acknowledgements have yet to be written to the log. It starts as true, because this
+     * replica may have received some as an earlier leader without committing them.
+     */
     private boolean hasUnloggedAcks = true;
 
     Route(Target target) {
@@ -115,9 +118,10 @@ public final class MessageSender {
   }
 
   /**
-   * The most that the records of these messages take.
+   * Returns an upper bound for the size of these messages' records.
    *
-   * @throws MachineFailure if a receiver could not park one, or could hardly answer it
+   * @throws MachineFailure if a message is too large for its receiver to park, or leaves too little
+   *     room for the reply
    */
   public long checkedBytesOf(String from, List<MachineLogic.Message> messages) {
     long bytes = 0;
@@ -125,7 +129,7 @@ public final class MessageSender {
       MachineLogic.Message message = messages.get(i);
       Payload command = message.command();
       long parked = ParkedMessages.bytesOf(from, message.id(), command);
-      // A result contains its request.
+      // A result repeats its request, so leave half of the maximum size for the reply.
       int most = host.maxBytes() / (message.wantsResult() ? 2 : 1);
       if (parked > most) {
         String what = "its message %s to state machine '%s' of type '%s'";
@@ -180,12 +184,12 @@ public final class MessageSender {
   }
 
   /**
-   * Discards the oldest messages to a type that does not exist (E7), as many as fit into one group
-   * with their failures.
+   * Discards the oldest messages to a type that does not exist (E7), as many as can be committed
+   * atomically with their failures.
    *
    * @param failed appends the failure for a sender that awaits a result
-   * @return a reply whose type is the number of messages, and whose bytes are not empty if more
-   *     remain. Null if the request must wait for the log
+   * @return a reply whose type field holds the number of discarded messages, and whose bytes are
+   *     not empty if more remain; or null if the request must wait for a log read or a commit
    */
   public ByteBuffer discard(String type, BiConsumer<String, ResultCommand> failed) {
     if (host.image().topicsByName().containsKey(TopicName.MACHINES + type)) {
@@ -277,7 +281,10 @@ public final class MessageSender {
     return true;
   }
 
-  /** Other acknowledgements wait for the tick, because a missing one only causes a duplicate. */
+  /**
+   * Logs acknowledgements and retries deliveries. Unless a result has arrived, an acknowledgement
+   * can wait for this tick, because losing it only causes a duplicate that the receiver drops.
+   */
   public void timePassed() {
     lookup.timePassed();
     for (Target target : pending.targets()) {
@@ -297,7 +304,7 @@ public final class MessageSender {
     return !routes.isEmpty() && routes.values().stream().anyMatch(Route::isDueSoon);
   }
 
-  /** Including the uncommitted ones. */
+  /** Returns the number of unacknowledged messages, including uncommitted ones. */
   public long size() {
     return pending.size() + uncommitted;
   }

@@ -43,13 +43,19 @@ import java.util.function.Consumer;
 public final class ParkedMessages {
   public static final char KIND = 'q';
 
-  /** The name of all messages for the {@code TimerCrashGuard}, and the start of their keys. */
+  /**
+   * The prefix of parked messages' timer keys. It is also the key under which the {@code
+   * TimerCrashGuard} knows all received messages.
+   */
   public static final String NAME = ParkedWorkEntry.MESSAGE_KEY_PREFIX;
 
-  /** So many messages of a queue are read from the log together. */
+  /**
+   * How many following messages are marked as due when a queue advances, so that their records are
+   * read from the log together.
+   */
   private static final int WOKEN = 64;
 
-  /** The numbers of a queue's messages; {@code end} is exclusive. */
+  /** The sequence numbers of a queue's messages; {@code end} is exclusive. */
   private record Range(long first, long end) {
     long size() {
       return end - first;
@@ -57,7 +63,11 @@ public final class ParkedMessages {
   }
 
   /**
-   * @param prefix of the timers' keys. It has a hash of the sender, whose ID may be too long
+   * Identifies the queue of messages from one sender to one receiver.
+   *
+   * @param id the receiver's ID
+   * @param prefix the prefix of the queue's timer keys. It contains only a hash of the sender,
+   *     whose ID may be too long for a key
    */
   private record Pair(String id, String prefix) {
     static Pair of(ReceivedMessage message) {
@@ -115,7 +125,10 @@ public final class ParkedMessages {
     return bytesOf(envelope.from(), envelope.to(), envelope.payload());
   }
 
-  /** The most that the records of a parked message take. They have the receiver five times. */
+  /**
+   * Returns an upper bound for the size of a parked message's records, which contain the receiver's
+   * ID five times.
+   */
   static long bytesOf(String from, String to, Payload payload) {
     long characters = from.length() + 5L * to.length() + 2L * payload.type().length();
     return 1_024 + 3 * characters + payload.bytes().remaining();
@@ -138,7 +151,10 @@ public final class ParkedMessages {
     memory.set(queues.bytes());
   }
 
-  /** Returns false unless the timer is committed, and was endless. */
+  /**
+   * Gives a message's timer a due time. Returns false if the timer is not committed or already has
+   * one.
+   */
   private boolean wake(ByteBuffer key, long atMs) {
     TimerIndexEntry due = timers.find(key);
     boolean sleeps = due != null && due.isEndless();
@@ -159,7 +175,7 @@ public final class ParkedMessages {
     return last == null ? committed(key) : last.range();
   }
 
-  /** Returns whether an earlier message between its two machines is parked. */
+  /** Returns whether an earlier message with the same sender and receiver is parked. */
   public boolean holdsUp(ReceivedMessage message) {
     return (size > 0 || !uncommitted.isEmpty()) && newest(Pair.of(message)).size() > 0;
   }
@@ -193,7 +209,10 @@ public final class ParkedMessages {
     append(pair, new Range(range.first(), range.end() + 1), log);
   }
 
-  /** Call it in the group that cancels the timer of a queue's first message. */
+  /**
+   * Removes the first message from its queue. The change must commit atomically with the tombstone
+   * of that message's timer.
+   */
   public void removeFirst(String id, String key, ReplicatedStateLog log) {
     Pair pair = Pair.ofTimer(id, key);
     Range before = newest(pair);

@@ -41,13 +41,19 @@ import java.util.stream.Stream;
 public final class PendingMessages {
   public static final char KIND = 'm';
 
-  /** A message replaces nothing, and can be read by its offset. */
+  /**
+   * These headers keep a message from superseding earlier ones during compaction, and allow it to
+   * be read by offset.
+   */
   static final List<Header> HEADERS = new StreamLinkHeader(-1, 0).headers(0);
 
   /** The heap size of an entry, including its queue node. */
   private static final int ENTRY_BYTES = 64;
 
-  /** A partition with fewer messages is not what fills the memory. */
+  /**
+   * Below this backlog, timers and messages may add further messages even if memory is full,
+   * because so few are not the cause of the shortage.
+   */
   private static final int ASSURED_BACKLOG = 1_000;
 
   private static final int OVERDRAFT_FRACTION = 3;
@@ -61,7 +67,8 @@ public final class PendingMessages {
     final String type;
 
     /**
-     * For each receiving partition, the oldest first. Linked, so that a backlog leaves no array.
+     * One queue per receiving partition, oldest message first. Linked lists leave no large array
+     * behind once a backlog has drained.
      */
     List<Queue<Entry>> queues = List.of(new LinkedList<>());
 
@@ -69,14 +76,17 @@ public final class PendingMessages {
       this.type = type;
     }
 
-    /** Returns the receiving partition. */
+    /** Queues the message, and returns the number of the receiving partition. */
     private int add(Entry entry) {
       int partition = MachineCall.partitionOfHash(entry.to(), queues.size());
       queues.get(partition).add(entry);
       return partition;
     }
 
-    /** A type's partitions are unknown until it starts, and may differ after its removal. */
+    /**
+     * Redistributes the messages over this many queues. A type's partition count is unknown until
+     * the type starts, and can change if the type is removed and recreated.
+     */
     void spreadOver(int partitions) {
       if (partitions != queues.size()) {
         Stream<Entry> all = queues.stream().flatMap(Queue::stream);
@@ -128,7 +138,7 @@ public final class PendingMessages {
     }
   }
 
-  /** Returns the receiving partition. */
+  /** Indexes a committed message, and returns the number of the receiving partition. */
   int add(Target target, Record message) {
     MessageEnvelope envelope = MessageEnvelope.read(message.value());
     int bytes = message.value().remaining();
@@ -163,7 +173,10 @@ public final class PendingMessages {
     log.endGroup();
   }
 
-  /** Returns the record's offset. */
+  /**
+   * Appends a record that removes each receiving partition's messages below its offset in {@code
+   * firsts}, and returns the record's offset.
+   */
   static long appendFirsts(Target target, List<Long> firsts, ReplicatedStateLog log) {
     return log.append(
         keyOf(target.type),
@@ -192,7 +205,10 @@ public final class PendingMessages {
     }
   }
 
-  /** The receiving types by offset. Some may be of another machine, whose ID has the same hash. */
+  /**
+   * Maps the offsets of a state machine's pending messages to their receiving types. The result may
+   * include messages from another state machine whose ID has the same hash.
+   */
   public Map<Long, String> sentBy(String id, int max) {
     Map<Long, String> found = new TreeMap<>();
     for (Target target : targets()) {

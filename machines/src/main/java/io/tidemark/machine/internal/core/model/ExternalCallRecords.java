@@ -24,7 +24,10 @@ import java.util.UUID;
 public final class ExternalCallRecords {
   private static final String PREFIX = "tidemark.call.";
 
-  /** With the prefix, an operator's request must still be able to name it. */
+  /**
+   * Leaves room for the prefix, so that the full key still fits into an operator's request to retry
+   * or discard the call.
+   */
   private static final int MAX_KEY_LENGTH = 900;
 
   /** Precedes the type of a call that wants no result. */
@@ -53,20 +56,21 @@ public final class ExternalCallRecords {
     return timerKey.startsWith(PREFIX + GENERATED);
   }
 
-  /** For the key of a timer's record. */
+  /** Returns whether the record key of a timer belongs to an external call. */
   public static boolean isRecordKey(ByteBuffer key) {
     String text = MachineRecords.text(key);
     return text.startsWith(PREFIX, text.lastIndexOf(0) + 1);
   }
 
-  /** The application's key. */
+  /** Returns the call's key without the reserved prefix. */
   public static String keyOf(String timerKey) {
     return timerKey.substring(PREFIX.length());
   }
 
   /**
-   * Returns the records for the calls and cancellations of one step. Keys and IDs are derived from
-   * the step's revision, which a partition never uses twice, even after a restore (M21).
+   * Returns the records for the calls and cancellations of one command. Call IDs and generated keys
+   * are derived from the command's revision, which a partition never uses twice, even after a
+   * restore (M21).
    *
    * @param origin identifies the cluster and the partition
    */
@@ -123,7 +127,7 @@ public final class ExternalCallRecords {
     return isKey(record.timer().key()) && command != null && !ResultCommand.isOne(command);
   }
 
-  /** Null for a timer, a cancellation or a result. */
+  /** Returns the call in the record, or null for an ordinary timer, a cancellation or a result. */
   public static ExternalCallAction callOf(TimerRecord record) {
     if (!isCall(record)) {
       return null;

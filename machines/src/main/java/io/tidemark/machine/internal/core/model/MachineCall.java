@@ -34,7 +34,7 @@ public record MachineCall(MachineOperation operation, String id, String key, Pay
     boolean isValid = !text.isEmpty() && text.length() <= maxLength;
     for (int i = 0; isValid && i < text.length(); ) {
       int point = text.codePointAt(i);
-      // UTF-8 has no bytes for half of a surrogate pair, so two such texts would become one.
+      // UTF-8 cannot encode an unpaired surrogate, so different strings could get the same key.
       isValid = point != 0 && (point < Character.MIN_SURROGATE || point > Character.MAX_SURROGATE);
       i += Character.charCount(point);
     }
@@ -46,7 +46,10 @@ public record MachineCall(MachineOperation operation, String id, String key, Pay
     return text;
   }
 
-  /** The partition of a machine. It is where the state is stored, so this must never change. */
+  /**
+   * Returns the partition that stores a state machine. This mapping must never change, or existing
+   * states would no longer be found.
+   */
   public static int partitionOf(String id, int partitions) {
     return partitionOfHash(id.hashCode(), partitions);
   }
@@ -62,7 +65,7 @@ public record MachineCall(MachineOperation operation, String id, String key, Pay
   }
 
   /**
-   * @throws IllegalArgumentException when the bytes are no call
+   * @throws IllegalArgumentException if the bytes are not a valid client request
    */
   public static MachineCall decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);

@@ -33,7 +33,7 @@ public final class MachineFailure extends RuntimeException {
     this.thrown = thrown;
   }
 
-  /** For what the application's code has thrown. */
+  /** Converts an exception from the application's code into a failure. */
   public static MachineFailure from(Throwable e) {
     if (e instanceof MachineFailure it) {
       return it;
@@ -68,8 +68,9 @@ public final class MachineFailure extends RuntimeException {
   }
 
   /**
-   * Runs the application's code. It also catches an {@code OutOfMemoryError}: one oversized array
-   * would otherwise end each node that gets the call.
+   * Runs the application's code, and converts whatever it throws into a failure. That includes an
+   * {@code OutOfMemoryError}, because one oversized array would otherwise crash every node that
+   * runs the request.
    */
   public static <T> T guarded(Supplier<T> code) {
     try {

@@ -19,9 +19,9 @@ import java.util.function.Predicate;
  */
 public interface MachineLogic<S> {
   /**
-   * Where a command runs.
+   * What a command handler is told about the current invocation.
    *
-   * @param revision of the command's first record
+   * @param revision the revision of the command's first record
    * @param version the highest application version that all replicas have run
    */
   record Context(String machineId, long revision, long timestampMs, int version) {}
@@ -29,9 +29,9 @@ public interface MachineLogic<S> {
   /**
    * Starts or cancels a timer.
    *
-   * @param command null cancels the timer
-   * @param delayMs −1 for a timer with a time
-   * @param atMs ms since the epoch; −1 for a timer with a delay
+   * @param command the command to run, or null to cancel the timer
+   * @param delayMs the delay, or −1 if the timer fires at a wall-clock time
+   * @param atMs that time in milliseconds since the epoch, or −1 if the timer has a delay
    */
   record Timer(String key, Payload command, long delayMs, long atMs) {}
 
@@ -104,9 +104,9 @@ public interface MachineLogic<S> {
   }
 
   /**
-   * Returns whether a machine whose state equals the empty one may be deleted.
+   * Returns whether a state machine whose state equals the empty state may be deleted.
    *
-   * @param version as in {@link Context}
+   * @param version the highest application version that all replicas have run
    */
   default boolean mayDelete(S state, int version) {
     return true;
@@ -120,16 +120,18 @@ public interface MachineLogic<S> {
    */
   Decision<S> decide(S state, Payload command, Context context);
 
-  /** Throws if this code cannot run the call. */
+  /**
+   * Returns an external call's class and retry policy. Throws if this release cannot run the call.
+   */
   default CallClass callClassOf(Payload request) {
     throw new UnreadablePayloadException("type '%s' makes no external calls".formatted(name()));
   }
 
   /**
-   * Runs the function of a call once. It may block. The outcome is a reply or an exception; it
-   * comes on any thread, or never.
+   * Invokes the application's function for an external call once, which may block. The callback
+   * receives a reply or an exception on any thread, and might never be called.
    *
-   * @return cancels the attempt, if that is possible
+   * @return an action that cancels the attempt, if that is possible
    */
   default Runnable attempt(
       ExternalCallAction call,
@@ -147,7 +149,10 @@ public interface MachineLogic<S> {
 
   Payload query(S state, Payload query);
 
-  /** Throws unless {@link #restore} can read the result, because it replaces the events. */
+  /**
+   * Serializes the state. Throws unless {@link #restore} can read the result, because a snapshot
+   * lets compaction remove the events.
+   */
   Payload snapshot(S state);
 
   S restore(Payload snapshot);

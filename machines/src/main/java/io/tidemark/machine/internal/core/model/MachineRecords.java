@@ -21,7 +21,7 @@ public final class MachineRecords {
   /** The header of an event, with its type in UTF-8. */
   public static final String TYPE = "type";
 
-  /** At least what the log adds to an event, besides its key and type. */
+  /** An upper bound for the overhead of an event's record, excluding its key and type name. */
   public static final int RECORD_BYTES = 100;
 
   private static final String SNAPSHOT = "tidemark.snapshot";
@@ -29,7 +29,9 @@ public final class MachineRecords {
   /** The headers of a timer's record, which has no predecessor but can be read back by offset. */
   public static final List<Header> ALONE = List.of(new StreamLinkHeader(-1, 0).header());
 
-  /** A snapshot in one record, which replaces all before it. */
+  /**
+   * Marks a snapshot that fits into one record, and supersedes the state machine's earlier records.
+   */
   public static final char WHOLE = 'w';
 
   /**
@@ -40,7 +42,7 @@ public final class MachineRecords {
 
   public static final char CHUNK = 'c';
 
-  /** The last chunk. It replaces all records before the beginning. */
+  /** Marks the last chunk, which supersedes the state machine's records before {@code BEGIN}. */
   public static final char END = 'e';
 
   /** The header of a snapshot's record. */
@@ -60,17 +62,22 @@ public final class MachineRecords {
     return ByteBuffer.wrap(id.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** The key of something else that belongs to a machine. No ID contains a zero. */
+  /**
+   * Returns the key of an auxiliary record, such as a timer. Zero bytes can delimit its parts,
+   * because no ID contains one.
+   */
   public static ByteBuffer key(char kind, String id, String name) {
     return key("\0" + kind + id + "\0" + name);
   }
 
-  /** The kind of such a key; 0 for the key of a machine. */
+  /**
+   * Returns the letter for an auxiliary record's kind, or 0 for a key that is a state machine's ID.
+   */
   public static char kindOf(ByteBuffer key) {
     return key.get(key.position()) == 0 ? (char) key.get(key.position() + 1) : 0;
   }
 
-  /** The name in such a key. */
+  /** Returns the name that follows the state machine's ID in an auxiliary record's key. */
   public static String nameOf(ByteBuffer key) {
     String text = text(key);
     return text.substring(text.indexOf(0, 1) + 1);
@@ -81,7 +88,7 @@ public final class MachineRecords {
     return key.get(key.position()) != 0;
   }
 
-  /** A hash (FNV-1a) of the ID in such a key. */
+  /** Returns the FNV-1a hash of the state machine's ID in an auxiliary record's key. */
   public static int ownerOf(ByteBuffer key) {
     int hash = 0x811c9dc5;
     for (int at = key.position() + 2; key.get(at) != 0; at++) {
@@ -102,7 +109,7 @@ public final class MachineRecords {
     return List.of(new Header(TYPE, key(type)), new Header(KeepFromHeader.KEEP_ALL, more.flip()));
   }
 
-  /** For the headers of an event. */
+  /** Reads the leader's state hash and version from the headers of an event. */
   public static Check checkOf(List<Header> headers) {
     FieldReader more = StreamLinkHeader.laterFields(headers);
     int fingerprint = more.fixedInt();
@@ -110,19 +117,19 @@ public final class MachineRecords {
   }
 
   /**
-   * @param keepFrom the record replaces those below this offset
+   * @param keepFrom compaction may remove the state machine's records below this offset
    */
   public static List<Header> snapshotHeaders(StreamLinkHeader link, Part part, long keepFrom) {
     return link.headers(keepFrom, new Header(SNAPSHOT, key(part.kind() + part.type())));
   }
 
-  /** Returns null for a record that is no event. */
+  /** Returns the event in a record, or null if the record is not an event. */
   public static Payload eventOf(ByteBuffer value, List<Header> headers) {
     String type = header(headers, TYPE);
     return type == null || value == null ? null : new Payload(type, value);
   }
 
-  /** Returns null for a record that is no part of a snapshot. */
+  /** Returns a record's snapshot header, or null if the record is not part of a snapshot. */
   public static Part partOf(List<Header> headers) {
     String text = header(headers, SNAPSHOT);
     return text == null ? null : new Part(text.charAt(0), text.substring(1));

@@ -30,7 +30,7 @@ public record MachineState<S>(
     long eventBytes,
     long snapshotBytes,
     ValueConverters converters) {
-  /** About what a record takes besides its value. */
+  /** The approximate overhead of a record, excluding its key and value. */
   private static final int RECORD_BYTES = 64;
 
   public static <S> MachineState<S> of(

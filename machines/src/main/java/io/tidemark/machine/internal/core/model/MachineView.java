@@ -92,9 +92,12 @@ public record MachineView(
   }
 
   /**
-   * @param name such as "timer 'deadline'", or "message to" before the other machine
-   * @param key names it in a retry or a discard
-   * @param type the stored name of its command or request
+   * A pending timer, message or external call.
+   *
+   * @param name a label such as "timer 'deadline'", or "message to", which is displayed before the
+   *     other state machine's type and ID
+   * @param key identifies the item in a request to retry or discard it
+   * @param type the stored name of the item's command or request
    */
   public record Work(
       String name,

@@ -34,9 +34,9 @@ public record MessageEnvelope(
   }
 
   /**
-   * The payload is a view of the value.
+   * Decodes a message, whose payload shares its bytes with {@code value}.
    *
-   * @throws IllegalArgumentException when the bytes are no message
+   * @throws IllegalArgumentException if the bytes are not a valid message
    */
   public static MessageEnvelope read(ByteBuffer value) {
     FieldReader in = new FieldReader(value);

@@ -29,7 +29,8 @@ public final class MonotonicClusterTime {
   private static final ByteBuffer KEY = MachineRecords.key(KIND, "", "").asReadOnlyBuffer();
   private static final long NANOS_PER_MS = 1_000_000;
 
-  // A restart loses the time since the last checkpoint: a sixteenth of the shortest wait.
+  // A restart loses the time since the last logged reading. Logging this often keeps the loss to a
+  // sixteenth of the shortest remaining wait, within the interval limits below.
   private static final int CHECKPOINTS_PER_WAIT = 16;
   private static final long MIN_INTERVAL_MS = 1_000;
   private static final long MAX_INTERVAL_MS = 60_000;
@@ -72,9 +73,11 @@ public final class MonotonicClusterTime {
   }
 
   /**
-   * Readings in timers and keys do not replace checkpoints, because the cleaner may remove them.
+   * Appends the clock's reading to the log if it is time to. The readings in the records of timers
+   * and idempotency keys are not enough, because compaction may remove them.
    *
-   * @param dueMs the next reading that something waits for; with {@link #NEVER}, it writes nothing
+   * @param dueMs the earliest deadline on this clock, or {@link #NEVER}, in which case nothing is
+   *     written
    */
   public void checkpointIfDue(long dueMs, ReplicatedStateLog log) {
     long now = read();

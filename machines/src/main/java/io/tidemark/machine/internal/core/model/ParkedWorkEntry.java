@@ -40,7 +40,9 @@ public record ParkedWorkEntry(String id, String key, String command, long attemp
         ExternalCallRecords.isFailedCall(work) ? work.progress().firstOffset() : offset);
   }
 
-  /** Returns whether a call's function has failed, as opposed to a step of the state machine. */
+  /**
+   * Returns whether an external call's function has failed, rather than a state machine's handler.
+   */
   public boolean isExternalCall() {
     return ExternalCallRecords.isKey(key) && !ResultCommand.isType(command);
   }
@@ -59,7 +61,7 @@ public record ParkedWorkEntry(String id, String key, String command, long attemp
         : "timer '" + key + "'";
   }
 
-  /** Writes the first ones, as far as they fit. */
+  /** Encodes as many of the first entries as fit into half of {@code maxBytes}. */
   public static Payload encode(List<ParkedWorkEntry> all, int maxBytes) {
     List<ByteBuffer> entries = new ArrayList<>();
     int room = maxBytes / 2;

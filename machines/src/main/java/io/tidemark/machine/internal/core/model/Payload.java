@@ -21,7 +21,7 @@ public record Payload(String type, ByteBuffer bytes) {
     return out.text(type).rest(bytes).toBuffer();
   }
 
-  /** Its size as a field, if its type is short and in ASCII. */
+  /** Returns the encoded size, assuming that the type name is short and in ASCII. */
   public int usualBytes() {
     return 1 + type.length() + bytes.remaining();
   }

@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
  * capability asks the other replicas about it, and hands leadership to one that has it.
  */
 public sealed interface RequiredCapability {
-  /** At least this version of the code. */
+  /** Running at least this version of the state machine type. */
   record Version(int version) implements RequiredCapability {
     @Override
     public ByteBuffer end(FieldWriter out) {
@@ -20,9 +20,10 @@ public sealed interface RequiredCapability {
   }
 
   /**
-   * The state of a machine.
+   * The ability to compute the state of one state machine.
    *
-   * @param hasDiverged whether the replica has read all events, but computed another state
+   * @param hasDiverged whether the asking replica could apply the events, but computed a different
+   *     state than the leader
    */
   record State(String id, boolean hasDiverged) implements RequiredCapability {
     @Override
@@ -51,7 +52,7 @@ public sealed interface RequiredCapability {
     return this instanceof State it ? it.id().equals(call.id()) : equals(new Call(call.message()));
   }
 
-  /** Writes it as the last field. */
+  /** Writes this capability as the last field, and returns the finished buffer. */
   ByteBuffer end(FieldWriter out);
 
   static RequiredCapability read(FieldReader in) {

@@ -19,7 +19,7 @@ import java.util.UUID;
 public record ResultCommand(long asker, String source, Payload request, Payload reply) {
   public static final String OUTSIDE = "";
 
-  /** The name of a class has no space. */
+  /** Starts the type name of a result. The spaces keep it from colliding with a class name. */
   private static final String PREFIX = "result of ";
 
   private static final String FAILURE_PREFIX = "failure of ";
@@ -65,7 +65,7 @@ public record ResultCommand(long asker, String source, Payload request, Payload 
     return topic.getLeastSignificantBits() & Integer.MAX_VALUE;
   }
 
-  /** Reads only this field of a result. */
+  /** Reads the {@code asker} field of a serialized result without decoding the rest. */
   public static long askerIn(Payload command) {
     return new FieldReader(command.bytes()).number();
   }
@@ -76,7 +76,7 @@ public record ResultCommand(long asker, String source, Payload request, Payload 
         reply.end(new FieldWriter().number(asker).text(source).bytes(request.bytes())));
   }
 
-  /** The parts are views of the command. */
+  /** Decodes a result, whose request and reply share their bytes with the command. */
   public static ResultCommand of(Payload command) {
     FieldReader in = new FieldReader(command.bytes());
     String prefix = command.type().startsWith(PREFIX) ? PREFIX : FAILURE_PREFIX;

@@ -39,7 +39,10 @@ public record SerializedThrowable(String text, List<StackTraceElement> frames) {
     }
   }
 
-  /** Of a long trace, the application's own frames matter most. */
+  /**
+   * Returns the stack frames above the runtime's call of the handler. A long trace keeps its
+   * innermost frames, and beyond those only frames that are not from well-known libraries.
+   */
   private static List<StackTraceElement> framesOf(Throwable thrown) {
     List<StackTraceElement> all =
         Stream.of(thrown.getStackTrace())
@@ -69,7 +72,9 @@ public record SerializedThrowable(String text, List<StackTraceElement> frames) {
             .orElse("");
   }
 
-  /** A stack trace without messages, so failures at the same place have equal ones. */
+  /**
+   * Formats the stack traces without messages, so that failures at the same place give equal text.
+   */
   public static String traceOf(List<SerializedThrowable> chain) {
     StringBuilder out = new StringBuilder();
     for (SerializedThrowable thrown : chain) {

@@ -29,7 +29,7 @@ public record TimerRecord(
     ExternalCallEnding ending) {
   public static final char KIND = 't';
 
-  /** Only records with the progress of a call are written in this version. */
+  /** The latest format version, which is used only for records with an external call's progress. */
   private static final int VERSION = 2;
 
   private static final int WITHOUT_PROGRESS = 1;
@@ -73,7 +73,7 @@ public record TimerRecord(
         id, new MachineLogic.Timer(timer.key(), null, -1, -1), startedMs, null, how);
   }
 
-  /** Null for a cancellation. */
+  /** Returns the record's value, or null for a tombstone. */
   public ByteBuffer value() {
     if (timer.command() == null) {
       return null;
@@ -87,7 +87,7 @@ public record TimerRecord(
     return timer.command().end(out.text(id).text(timer.key()));
   }
 
-  /** The command is a view of the value. */
+  /** Decodes a timer, whose command shares its bytes with {@code value}. */
   public static TimerRecord read(ByteBuffer value) {
     FieldReader in = new FieldReader(value);
     int version = (int) in.number();

@@ -35,15 +35,24 @@ import java.util.TreeMap;
 public final class EmptyStateHistory<S> {
   public static final char KIND = 'e';
 
-  /** No machine has this ID, so it stands for all that have no records. */
+  /**
+   * The capability to serve state machines that have no records. It uses the empty ID, which no
+   * real state machine can have.
+   */
   static final RequiredCapability ANY_NEW = new RequiredCapability.State("", false);
 
-  /** Its value is the offset of the state that deleted machines had. */
+  /**
+   * The key of the record that says which empty state deleted state machines had. Its value is the
+   * log offset of that empty state.
+   */
   private static final ByteBuffer DELETED = MachineRecords.key(KIND, "", "");
 
   /**
-   * @param isOwn whether this code has the same one
-   * @param problem why this code cannot take it for an empty state; or null
+   * An empty state from the log.
+   *
+   * @param isOwn whether it equals the running release's empty state
+   * @param problem why the running release cannot accept it as a current or former empty state, or
+   *     null if it can
    */
   private record Stored(Payload payload, boolean isOwn, String problem) {}
 
@@ -51,12 +60,15 @@ public final class EmptyStateHistory<S> {
   private final SharedEmptyState<S> shared;
   private final NavigableMap<Long, Stored> byOffset = new TreeMap<>();
 
-  /** Null until a machine is deleted. */
+  /** The empty state that deleted state machines had, or null before the first deletion. */
   private Stored ofDeleted;
 
   private long ofDeletedOffset = -1;
 
-  /** While it leads: the offset of its empty state; −1 if that does not fit into the log. */
+  /**
+   * On a leader, the log offset of this release's empty state, or −1 if that state does not fit
+   * into a record.
+   */
   private long ownOffset;
 
   private boolean hasNotedDeletion;
@@ -100,7 +112,8 @@ public final class EmptyStateHistory<S> {
 
   public void lead(ReplicatedStateLog log, int maxBytes) {
     hasNotedDeletion = ofDeleted != null && ofDeleted.isOwn();
-    // The oldest one, because the most releases read it as their own.
+    // Of several matching records, choose the oldest, which the most releases can recognize as
+    // their own empty state.
     ownOffset =
         byOffset.entrySet().stream()
             .filter(it -> it.getValue().isOwn())
@@ -119,12 +132,15 @@ public final class EmptyStateHistory<S> {
     }
   }
 
-  /** A machine without records. */
+  /** Returns the state of a state machine that has no records. */
   public MachineState<S> of(String id) {
     return shared.of(id);
   }
 
-  /** A machine before its first record, which has this offset. Throws if that is unreadable. */
+  /**
+   * Returns the empty state from which to replay a state machine whose first record has this
+   * offset. Throws if this release cannot deserialize that state.
+   */
   MachineState<S> before(String id, long offset) {
     Map.Entry<Long, Stored> inForce = byOffset.floorEntry(offset);
     return inForce == null || inForce.getValue().isOwn()
@@ -165,12 +181,18 @@ public final class EmptyStateHistory<S> {
         null);
   }
 
-  /** Whether this code may serve a machine without records, which may be a deleted one. */
+  /**
+   * Returns whether this release accepts the empty state that deleted state machines had. If not,
+   * it must not serve any state machine without records, which might be a deleted one.
+   */
   boolean knowsDeleted() {
     return ofDeleted == null || ofDeleted.problem() == null;
   }
 
-  /** Why no handler may run for a machine without records; or null. */
+  /**
+   * Returns why no handler may run for a state machine without records, or null if handlers may
+   * run.
+   */
   MachineFailure refusal() {
     if (!knowsDeleted()) {
       return new MachineFailure(

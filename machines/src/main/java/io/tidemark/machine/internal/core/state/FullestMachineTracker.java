@@ -13,7 +13,9 @@ import java.util.Map;
  * this leader has run commands.
  */
 public final class FullestMachineTracker {
-  /** Only the few machines above it need an entry. */
+  /**
+   * State machines that use less than this share of their limit are not tracked, to save memory.
+   */
   private static final double LEAST_RATIO = 0.1;
 
   private final MemoryAccount account;

@@ -30,7 +30,10 @@ public final class LeadershipHandoff {
   private static final long ROUND_NANOS = 1_000_000_000;
   private static final int FAULTS_PER_ROUND = 8;
 
-  /** The successor may be out of sync, and a waiting command holds up its session. */
+  /**
+   * How long requests wait for a new leader. The wait is bounded because the capable replica may be
+   * out of sync, and a waiting command blocks the later commands of its session.
+   */
   private static final long HAND_OVER_NANOS = 10_000_000_000L;
 
   private static final long NEVER = Long.MAX_VALUE;
@@ -41,7 +44,10 @@ public final class LeadershipHandoff {
   private final MachineProblems problems;
   private final PeerCapabilityPoller polls;
 
-  /** Writes a snapshot of a machine. Null unless it leads. */
+  /**
+   * Writes a snapshot of the state machine with the given ID, to repair a diverged follower. Null
+   * unless this replica is the leader.
+   */
   private Consumer<String> repair;
 
   private final Backoff replays = new Backoff(ROUND_NANOS, 300 * ROUND_NANOS);
@@ -93,7 +99,10 @@ public final class LeadershipHandoff {
     return logic.settings().version() < host.version();
   }
 
-  /** Looks for a replica on which this call would not fail. Returns whether it should wait. */
+  /**
+   * Looks for a replica on which the failed request would succeed. Returns whether the request
+   * should wait for the replicas' answers or for a new leader, instead of failing now.
+   */
   public boolean seek(MachineFailure failure) {
     if (failure.requiredCapability == null) {
       return false;
@@ -109,7 +118,8 @@ public final class LeadershipHandoff {
   }
 
   /**
-   * Returns whether a command still waits. Trying it again would load its machine again and again.
+   * Returns whether a command must keep waiting for a poll or a new leader. Running it again in the
+   * meantime would only reload its state machine repeatedly.
    */
   public boolean holds(MachineCall call) {
     return !polls.isEmpty()
@@ -124,7 +134,10 @@ public final class LeadershipHandoff {
         : poll.isOpen();
   }
 
-  /** A result becomes readable when the type that has replied starts on this node. */
+  /**
+   * Returns whether this replica has gained the capability in the meantime. For example, a
+   * message's result becomes readable once the replying type starts on this node.
+   */
   private boolean isMet(RequiredCapability capability) {
     return capability.equals(EmptyStateHistory.ANY_NEW)
             || capability instanceof RequiredCapability.Call
@@ -147,7 +160,7 @@ public final class LeadershipHandoff {
     List<String> faults = problems.nextFaults(FAULTS_PER_ROUND);
     replayIfDue(faults);
     for (String id : faults) {
-      // A machine may have got a readable snapshot since it left the heap.
+      // Load a passivated state machine first, since a newer snapshot may have repaired it.
       if (store.find(id) == null) {
         store.load(id, () -> askAbout(id));
       } else {
@@ -209,7 +222,8 @@ public final class LeadershipHandoff {
 
   private boolean has(RequiredCapability capability) {
     if (capability instanceof RequiredCapability.Version required) {
-      // The older code may be back because this one cannot read something.
+      // Do not claim the version while a peer can read something that this replica cannot, because
+      // that may be the reason for the rollback.
       return logic.settings().version() >= required.version() && !polls.hasAblerPeer();
     } else if (capability instanceof RequiredCapability.State state) {
       return state.equals(EmptyStateHistory.ANY_NEW)

@@ -24,7 +24,7 @@ final class MachineCache<S> {
   private final int maxCount;
   private final MemoryAccount memory;
 
-  /** The least recently used one first. */
+  /** The cached state machines by ID, least recently used first. */
   private final Map<String, MachineInstance<S>> machines = new LinkedHashMap<>(16, 0.75f, true);
 
   private long usedAt;
@@ -60,7 +60,7 @@ final class MachineCache<S> {
     return machine;
   }
 
-  /** The ID of the next machine that must leave; null for none. */
+  /** Returns the ID of the next state machine to passivate, or null if none has to be. */
   String excess() {
     int kept = host.now() - usedAt < IDLE_NANOS ? 1 : 0;
     return size() > maxCount || size() > kept && memory.isAboveShare()
@@ -68,7 +68,7 @@ final class MachineCache<S> {
         : null;
   }
 
-  /** A copy, the least recently used one first. */
+  /** Returns a copy of the cached IDs, least recently used first. */
   List<String> ids() {
     return List.copyOf(machines.keySet());
   }

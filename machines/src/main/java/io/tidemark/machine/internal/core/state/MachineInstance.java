@@ -52,14 +52,17 @@ final class MachineInstance<S> {
   /** The heap overhead of a cached state machine, without the application's state. */
   private static final int OWN_BYTES = 240;
 
-  /** The state is weighed again when its records have changed by this fraction of its weight. */
+  /**
+   * The heap size is estimated again once the size of the state machine's records has changed by
+   * the last estimate divided by this value.
+   */
   private static final int WEIGH_AGAIN = 16;
 
   private final MachineLogic<S> logic;
   private final EmptyStateHistory<S> empty;
   private MachineState<S> tip;
 
-  /** Null while it has a state. */
+  /** Why the state cannot be computed, or null while it is available. */
   private String fault;
 
   private boolean hasDiverged;
@@ -104,17 +107,23 @@ final class MachineInstance<S> {
     return fault;
   }
 
-  /** Whether the fault is a result that differs from the leader's. */
+  /** Returns whether the fault is that the computed state differs from the leader's. */
   boolean hasDiverged() {
     return hasDiverged;
   }
 
-  /** Whether the fault is an exception, which may pass: the heap was full for a moment. */
+  /**
+   * Returns whether the fault is an exception, which may be transient, as when the heap was briefly
+   * full.
+   */
   boolean hasThrown() {
     return hasThrown;
   }
 
-  /** Takes the state that this replica has computed as the leader. */
+  /**
+   * Replaces the state, for example with one that this replica computed as the leader, and clears
+   * any fault.
+   */
   void set(MachineState<S> committed) {
     tip = committed;
     fault = null;
@@ -133,7 +142,10 @@ final class MachineInstance<S> {
     tip = tip.with(tip.offset(), tip.number(), null);
   }
 
-  /** Returns a snapshot to compare with the own state, or null. */
+  /**
+   * Applies a committed record. If that completes a snapshot which the caller should compare with
+   * this replica's state, returns the snapshot, and otherwise null.
+   */
   Snapshot<S> apply(Record record) {
     StreamLinkHeader link = StreamLinkHeader.in(record.headers());
     if (link.previous() < 0) {
@@ -211,7 +223,8 @@ final class MachineInstance<S> {
     Pending<S> all = pending;
     pending = null;
     Snapshot<S> snapshot = new Snapshot<>(all.begin().state(), type, all.chunks());
-    // Other code may compute another state. Its snapshot counts, as it does after a restart.
+    // Compare only if this version wrote all the events. Another version may legitimately compute a
+    // different state, so its snapshot is adopted below, as it would be after a restart.
     if (fault == null && tip.otherVersion() == 0) {
       tip = tip.withSizes(tip.eventBytes() - all.begin().eventBytes(), snapshot.bytes());
       return snapshot;

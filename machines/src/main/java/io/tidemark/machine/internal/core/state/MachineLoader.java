@@ -36,7 +36,7 @@ final class MachineLoader {
   /** Gets the result of each load. */
   interface Receiver {
     /**
-     * @param records the oldest first, up to the machine's last one
+     * @param records the records to replay, in log order and up to the state machine's latest
      */
     void loaded(String id, Collection<Record> records);
 
@@ -80,7 +80,7 @@ final class MachineLoader {
   }
 
   /**
-   * @param then runs when the load has ended; null for nothing
+   * @param then runs when the load has ended; may be null
    */
   void start(String id, Runnable then) {
     Load load = loads.get(id);
@@ -113,7 +113,10 @@ final class MachineLoader {
     }
   }
 
-  /** A newer record of a machine that is not in the heap. Returns whether the machine loads. */
+  /**
+   * Adds a newly committed record to the state machine's load, which would otherwise produce a
+   * stale state. Returns whether such a load is in progress.
+   */
   boolean applied(String id, Record record) {
     Load load = loads.get(id);
     if (load != null) {
@@ -139,7 +142,7 @@ final class MachineLoader {
     }
   }
 
-  /** Runs what has waited for the loads that have ended. */
+  /** Runs the callbacks of the loads that have ended. */
   void runReady() {
     for (int left = ready.size(); left > 0; left--) {
       waiters--;
@@ -147,7 +150,9 @@ final class MachineLoader {
     }
   }
 
-  /** Returns whether no more may wait, for example because the disk hangs. */
+  /**
+   * Returns whether the limit of waiting callbacks is reached, for example because the disk hangs.
+   */
   boolean isFull() {
     return waiters >= MAX_WAITERS;
   }
@@ -179,7 +184,7 @@ final class MachineLoader {
         read(load, rest);
       }
     } else if (heads.apply(load.id).offset() != load.head) {
-      // A newer snapshot may have let the cleaner remove the records.
+      // A newer snapshot may have let compaction remove the records, so restart the load.
       queued.add(load);
     } else if (host.now() < load.failsAt) {
       load.failsAt = Math.min(load.failsAt, host.now() + RETRY_NANOS);

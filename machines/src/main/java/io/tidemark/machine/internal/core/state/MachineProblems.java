@@ -22,7 +22,7 @@ public final class MachineProblems {
 
   private final ReplicatedStateContext host;
 
-  /** The machines that have no state, or had none when they left the heap. */
+  /** The fault of each state machine that is unavailable, or was when it was passivated. */
   private final NavigableMap<String, String> faults = new TreeMap<>();
 
   /** The newest problems that leave their machine available. */
@@ -47,7 +47,10 @@ public final class MachineProblems {
     }
   }
 
-  /** A fault that is forgotten is found again when its machine is loaded. */
+  /**
+   * Forgets a passivated state machine's fault if too many faults are kept. The next load finds the
+   * fault again.
+   */
   void evicted(String id) {
     if (faults.size() > MAX_KEPT) {
       faults.remove(id);
@@ -58,7 +61,7 @@ public final class MachineProblems {
     return faults.containsKey(id);
   }
 
-  /** Takes the machines with faults in turn. */
+  /** Returns the IDs of the next few unavailable state machines, in round-robin order. */
   List<String> nextFaults(int count) {
     if (faults.isEmpty()) {
       return List.of();

@@ -39,7 +39,10 @@ import java.util.function.Predicate;
 public final class MachineStore<S> implements MachineLoader.Receiver {
   private static final long UNREADABLE_NANOS = 5_000_000_000L;
 
-  /** Each comparison holds a snapshot's bytes. */
+  /**
+   * Limits the background comparisons of a state with the leader's snapshot, because each keeps a
+   * whole snapshot in memory.
+   */
   private static final int MAX_COMPARISONS = 2;
 
   /** Timers and messages may create this many state machines even if the memory is full. */
@@ -69,7 +72,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
 
   private final MemoryAccount indexMemory;
 
-  /** When to load the machines again whose records could not be read. */
+  /** For each state machine whose records could not be read, when another load may be tried. */
   private final Map<String, Long> unreadable = new LinkedHashMap<>();
 
   private final Map<String, Set<Runnable>> watchers = new HashMap<>();
@@ -79,7 +82,8 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   private boolean leads;
 
   /**
-   * From the first change in place on, each state is checked before its use: it may share parts.
+   * Whether a handler has mutated a state. From then on, every state is checked before use, because
+   * it may share objects with the mutated one.
    */
   private boolean hasMutableStates;
 
@@ -105,7 +109,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     leads = isLeading;
   }
 
-  /** Returns null if the machine must be loaded first. */
+  /** Returns the committed state, or null if the state machine must be loaded first. */
   public MachineState<S> find(String id) {
     MachineInstance<S> machine = findCached(id);
     if (machine != null) {
@@ -127,7 +131,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     return hasMutableStates && !tip.isIntact();
   }
 
-  /** Runs the handlers of a call. It fails if they change the state in place (M14). */
+  /** Runs the handlers of a command or query, and fails if they mutate the state (M14). */
   public <T> T handle(MachineState<S> tip, Payload call, Function<MachineState<S>, T> handlers) {
     if (tip.state() == null) {
       throw unavailable(tip.id());
@@ -163,7 +167,10 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     }
   }
 
-  /** A new machine needs an entry in the index sooner or later. */
+  /**
+   * Throws if there is no memory for the index entry that a new state machine will need when it is
+   * passivated.
+   */
   public void requireRoom(boolean isOfClient) {
     boolean fits =
         isOfClient
@@ -191,8 +198,11 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   }
 
   /**
-   * @param then runs when {@link #find} has the machine; null for nothing
-   * @return false, and nothing is done, when too much waits already, or there is nothing to load
+   * Starts to load a passivated state machine.
+   *
+   * @param then runs when {@link #find} can return the state; may be null
+   * @return false, without doing anything, if too many callbacks are waiting or the state machine
+   *     is not passivated
    */
   public boolean load(String id, Runnable then) {
     if (loader.isFull() || headOf(id).offset() < 0) {
@@ -249,12 +259,13 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
       long before = part != null && part.kind() == MachineRecords.WHOLE ? 0 : headOf(id).number();
       index.put(record.key(), new StreamHead(before + record.value().remaining(), record.offset()));
       if (!host.isCaughtUp() && part != null) {
-        // The cleaner leaves gaps before a snapshot.
+        // Compaction removes the records before a snapshot, so a fault seen while catching up may
+        // only be due to such a gap.
         problems.setFault(id, null);
       }
       unchecked.add(id);
       if (!loader.applied(id, record) && host.isCaughtUp() && loader.hasRoom()) {
-        // The machine is active again, and this replica may soon lead.
+        // Load the state machine now that it is active again, so that it is ready for a failover.
         loader.start(id, null);
       }
     }
@@ -295,7 +306,10 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     }
   }
 
-  /** Returns null if there is none. Any thread may call it. */
+  /**
+   * Compares the leader's snapshot with this replica's state. Returns null if they match, and
+   * otherwise a message for the operator. Any thread may call this.
+   */
   private String differenceOf(MachineInstance.Snapshot<S> snapshot) {
     try {
       return MachineFailure.guarded(() -> logic.matches(snapshot.own(), snapshot.payload()))
@@ -384,7 +398,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     unreadable.put(id, host.now() + UNREADABLE_NANOS);
   }
 
-  /** Of the machine's last record; −1 for none. */
+  /** Returns the offset of the state machine's last committed record, or −1 if it has none. */
   public long lastOffset(String id) {
     MachineState<S> tip = find(id);
     return tip == null ? headOf(id).offset() : tip.offset();
@@ -412,7 +426,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   }
 
   public void timePassed() {
-    // Other partitions may need the memory now.
+    // Shrink the cache even without new records, because other partitions may need the memory.
     trim();
     indexMemory.set(index.bytes());
     loader.timePassed();

@@ -50,7 +50,7 @@ public final class MachineWriter<S> {
     }
   }
 
-  /** The bytes of a state, or why there are none. */
+  /** A serialized state, or the reason why it could not be serialized. */
   private record Saved(Payload payload, String failure) {}
 
   private final MachineLogic<S> logic;
@@ -58,7 +58,7 @@ public final class MachineWriter<S> {
   private final ReplicatedStateLog log;
   private final MachineProblems problems;
 
-  /** The machines with uncommitted records, and those that are being saved. */
+  /** The newest state of each state machine with uncommitted records or a snapshot in progress. */
   private final Map<String, MachineState<S>> uncommitted = new HashMap<>();
 
   private final Map<String, Save> saves = new HashMap<>();
@@ -75,7 +75,9 @@ public final class MachineWriter<S> {
     this.problems = problems;
   }
 
-  /** Returns null if the committed state is the newest. */
+  /**
+   * Returns the state including uncommitted events, or null if the committed state is the newest.
+   */
   public MachineState<S> find(String id) {
     return uncommitted.get(id);
   }
@@ -87,7 +89,10 @@ public final class MachineWriter<S> {
     return append(after, event.bytes(), MachineRecords.eventHeaders(link, event.type(), check));
   }
 
-  /** Call it only in a group that has a record of the machine. */
+  /**
+   * Stops a chunked snapshot. Call this only together with appending a record of the state machine,
+   * whose commit removes the entry from {@code uncommitted}.
+   */
   public void abandonSnapshot(String id) {
     saves.remove(id);
   }
@@ -124,10 +129,11 @@ public final class MachineWriter<S> {
   }
 
   /**
-   * Takes a snapshot when the events since the last one outweigh it. So snapshots at most double
-   * what is written. A first event gets none, unless replicas need it to compare their states.
+   * Takes a snapshot once the events since the last one reach both that snapshot's size and the
+   * configured minimum, which bounds write amplification. No snapshot follows the first event,
+   * unless the state is too large for replicas to compare by its hash.
    *
-   * @param room the bytes that the command's group can still take
+   * @param room how many more bytes can be committed atomically with the command's events
    */
   public void snapshotIfDue(MachineState<S> tip, long room) {
     if (tip.eventBytes() >= Math.max(logic.settings().snapshotBytes(), tip.snapshotBytes())
@@ -137,8 +143,8 @@ public final class MachineWriter<S> {
   }
 
   /**
-   * Takes a snapshot early, for a replica that has diverged. A large state must wait for some
-   * events.
+   * Takes a snapshot early to repair a replica that has diverged. A large state must first
+   * accumulate enough events, so that repeated repairs do not flood the log.
    */
   public void repair(MachineState<S> tip) {
     if (tip.eventBytes() > 0
@@ -151,7 +157,8 @@ public final class MachineWriter<S> {
   }
 
   /**
-   * @param completed runs in the group of its last record, which may never be written
+   * @param completed runs after the snapshot's last record is appended, and may append records that
+   *     commit atomically with it. It never runs if the snapshot is skipped, fails or is abandoned
    */
   public void snapshot(MachineState<S> tip, long room, Runnable completed) {
     if (saves.containsKey(tip.id())) {
@@ -172,7 +179,7 @@ public final class MachineWriter<S> {
       appendPart(tip.withSizes(0, bytes), MachineRecords.WHOLE, small.payload(), log.nextOffset());
       completed.run();
     } else if (saves.size() < MAX_SAVES) {
-      // If this attempt fails, the next one waits for more events.
+      // The event size is reset now, so that a failing snapshot is not retried after every event.
       Save save = new Save(log.nextOffset(), completed);
       saves.put(tip.id(), save);
       appendPart(
@@ -188,7 +195,7 @@ public final class MachineWriter<S> {
     return Math.min(logic.settings().chunkBytes(), host.maxBytes() / 2);
   }
 
-  /** Any thread may call it. */
+  /** Serializes the state, and checks that no handler has mutated it. Any thread may call this. */
   private Saved save(MachineState<S> tip) {
     try {
       Payload bytes = MachineFailure.guarded(() -> logic.snapshot(tip.state()));
@@ -244,7 +251,9 @@ public final class MachineWriter<S> {
     }
   }
 
-  /** Results of saves that still run are ignored. */
+  /**
+   * Abandons the snapshots in progress, so that no chunks are appended after the epoch has ended.
+   */
   public void close() {
     saves.clear();
   }

@@ -19,7 +19,10 @@ import java.util.function.Predicate;
 final class PeerCapabilityPoller {
   private static final int MAX_POLLS = 32;
 
-  /** A replica may be starting. One that stays silent delays calls only once. */
+  /**
+   * How long to wait for the answer of a replica, which may be starting. A replica that stays
+   * silent for longer does not delay later polls.
+   */
   private static final long PATIENCE_NANOS = 5_000_000_000L;
 
   /**
@@ -35,7 +38,7 @@ final class PeerCapabilityPoller {
     private final long beganAt = host.now();
     private final Map<Integer, Byte> answers = new HashMap<>();
 
-    /** Returns whether an answer is missing, and worth the wait. */
+    /** Returns whether the poll still awaits an answer from a replica that has not timed out. */
     boolean isOpen() {
       return host.now() - beganAt < PATIENCE_NANOS
           && host.peers().stream().anyMatch(it -> !answers.containsKey(it) && !isSilent(it));
@@ -89,7 +92,9 @@ final class PeerCapabilityPoller {
     return host.now() - askedSince.getOrDefault(peer, host.now()) >= PATIENCE_NANOS;
   }
 
-  /** The oldest poll in which another replica has what this one lacks; or null. */
+  /**
+   * Returns the oldest poll in which a peer has the capability that this replica lacks, or null.
+   */
   private Poll proof() {
     return polls.values().stream().filter(it -> it.hasAnswer(HAS)).findFirst().orElse(null);
   }
@@ -112,10 +117,12 @@ final class PeerCapabilityPoller {
   }
 
   /**
-   * Repeats the open polls and the proof, because a replica may restart with other code.
+   * Repeats the open polls and the oldest poll that found a capable peer, because a replica may
+   * restart with another release.
    *
-   * @param isMet whether this replica has the thing by now
-   * @return whether another poll has ended
+   * @param isMet tests whether this replica has gained a capability, which makes its poll
+   *     unnecessary
+   * @return whether any of the remaining polls had ended and was dropped
    */
   boolean repeat(Predicate<RequiredCapability> isMet) {
     if (polls.isEmpty()) {

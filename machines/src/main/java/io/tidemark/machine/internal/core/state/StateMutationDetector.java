@@ -24,7 +24,7 @@ import java.util.function.Function;
 final class StateMutationDetector<S> {
   private static final int FIRST_CALLS = 8;
 
-  /** The partition waits while a state is copied. */
+  /** Larger states are not checked, because copying a state blocks the partition. */
   private static final int MAX_BYTES = 256 << 10;
 
   /** Bounds the statistics, because their keys come from clients. */
@@ -80,7 +80,8 @@ final class StateMutationDetector<S> {
     try {
       MachineFailure.guarded(() -> handlers.apply(copy));
     } catch (MachineFailure e) {
-      // The real run reports it. The handler may have changed the copy before it failed.
+      // The real run reports the failure. The copy is still compared, because the handler may have
+      // mutated it before throwing.
     }
   }
 }

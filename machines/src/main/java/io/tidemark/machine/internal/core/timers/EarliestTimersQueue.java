@@ -15,7 +15,10 @@ final class EarliestTimersQueue {
   private final IntSupplier capacity;
   private final NavigableSet<TimerIndexEntry> earliest = new TreeSet<>();
 
-  /** Invariant: {@link #earliest} has exactly the timers before this one; all, if it is null. */
+  /**
+   * Invariant: {@link #earliest} holds exactly the timers that sort before this entry, or all
+   * timers if this is null.
+   */
   private TimerIndexEntry horizon = new TimerIndexEntry(Long.MIN_VALUE, -1);
 
   /**
@@ -39,7 +42,7 @@ final class EarliestTimersQueue {
     earliest.remove(due);
   }
 
-  /** Null without timers. */
+  /** Returns the earliest timer, or null if there are no timers. */
   TimerIndexEntry first() {
     if (earliest.isEmpty() && horizon != null) {
       horizon = null;

@@ -35,7 +35,10 @@ import java.util.function.Supplier;
  * thread. Asynchronous work that continues after the timeout does not count.
  */
 public final class ExternalCallAttempts {
-  /** A replica that is removed never reports the commit of its outcomes, so they expire. */
+  /**
+   * How long an outcome counts as uncommitted at most. A removed replica never reports the commit,
+   * so its outcomes would otherwise be kept forever.
+   */
   private static final long COMMIT_NANOS = 10_000_000_000L;
 
   /** The clock and the threads. The defaults are for a simulation, which has one thread. */
@@ -61,7 +64,7 @@ public final class ExternalCallAttempts {
    */
   record Outcome(Payload reply, List<SerializedThrowable> thrown) {}
 
-  /** The attempts of one class, oldest first. */
+  /** The waiting and running attempts of one class of external call, oldest first. */
   private static final class Pool {
     final Consumer<Runnable> executor;
     final Set<Attempt> firstAttempts = new LinkedHashSet<>();
@@ -122,7 +125,7 @@ public final class ExternalCallAttempts {
     private boolean isReleased;
     private boolean hasTimedOut;
 
-    /** Cancels the function's stage. Null until the function has returned. */
+    /** Cancels the function's asynchronous work. Null until the function has returned. */
     private Runnable cancel;
 
     private Attempt(Pool pool, ExternalCallPolicy policy, TimerRecord call) {
@@ -269,7 +272,10 @@ public final class ExternalCallAttempts {
       return List.of(report, isTimeout ? () -> pool.executor.accept(this::vacate) : this::vacate);
     }
 
-    /** Runs once, when the function has returned and the attempt has an outcome. */
+    /**
+     * Frees the attempt's slot in the concurrency limit. This runs once, when the function has
+     * returned and the attempt has an outcome.
+     */
     private void vacate() {
       if (hasTimedOut) {
         cancel.run();
@@ -350,7 +356,10 @@ public final class ExternalCallAttempts {
         });
   }
 
-  /** Followers call it, too, because attempts outlast the leadership that started them. */
+  /**
+   * Times out overdue attempts. Followers call this too, because attempts outlast the leadership
+   * that started them.
+   */
   public void timePassed() {
     port.locked(this::expire).forEach(Attempt::timeOut);
   }

@@ -34,19 +34,25 @@ import java.util.function.Consumer;
  * that is not yet committed.
  */
 final class ExternalCallScheduler {
-  /** A class may hold this much even in a full memory, because calls must end to free it. */
+  /**
+   * Each queue may hold this many bytes of calls even if memory is full, because calls must finish
+   * to free memory.
+   */
   private static final int ASSURED_BYTES = 128 << 10;
 
   private static final int FLIGHT_BYTES = 600;
 
-  /** Further places in a window, so that attempts need not pause for each commit. */
+  /**
+   * How many calls a window allows beyond the concurrency limit, so that new attempts can start
+   * while earlier outcomes are being committed.
+   */
   private static final int COMMITTING = 64;
 
   /** Runs the functions of calls. */
   interface Runner {
     ExternalCallAttempts attempts();
 
-    /** Another replica may have the function of this call (M15). */
+    /** Reports that this node cannot run a call, so that a replica that can may take over (M15). */
     default void cannotAttempt(MachineFailure failure) {}
   }
 
@@ -61,10 +67,10 @@ final class ExternalCallScheduler {
      */
     void deliver(TimerIndexEntry due, TimerRecord result);
 
-    /** Appends a record in a group of its own, and returns its offset. */
+    /** Appends a record that need not commit atomically with any other, and returns its offset. */
     long appendAlone(TimerRecord change);
 
-    /** Lists a call whose record contains a failure, and queues it for its stored retry time. */
+    /** Shows a failed call as parked, and queues it for the retry time in its record. */
     void awaitRetry(TimerIndexEntry due, TimerRecord call, List<SerializedThrowable> thrown);
 
     void park(Read read, MachineFailure failure);
@@ -88,7 +94,7 @@ final class ExternalCallScheduler {
   private static final class InFlightCall {
     private final TimerIndexEntry due;
 
-    /** Null while the record is read. */
+    /** Null until the call's record has been read. */
     private ExternalCallAttempts.Attempt attempt;
 
     /** The offset of the record that stores the attempt's failure, or −1. */
@@ -108,7 +114,7 @@ final class ExternalCallScheduler {
   private final TimerRecordReader reads;
   private final List<Window> windows = new ArrayList<>();
 
-  /** By offset. */
+  /** The calls in progress, by the offset of their record. */
   private final Map<Long, InFlightCall> flights = new HashMap<>();
 
   private final FormerLeaderPoll formerLeaders;
@@ -147,7 +153,7 @@ final class ExternalCallScheduler {
     return 2 * timers.calls.classes();
   }
 
-  /** The queues take turns. */
+  /** Starts to read the records of due calls, serving the queues in round-robin order. */
   private void readDue(long nowMs) {
 
     for (int idle = 0; idle < queues() && reads.hasRoom(); ) {
@@ -167,7 +173,9 @@ final class ExternalCallScheduler {
     count(due, 1);
   }
 
-  /** Null unless a call of the queue may start by that time. */
+  /**
+   * Returns the queue's first call if it is due by {@code byMs} and fits into the window, or null.
+   */
   private TimerIndexEntry next(int queue, long byMs) {
     Window window = windowOf(queue);
     boolean hasRoom =
@@ -232,8 +240,8 @@ final class ExternalCallScheduler {
   }
 
   /**
-   * A new leader finds failed calls among the first attempts, and must move them to the queue of
-   * retries first.
+   * Returns whether a failed call may be attempted now. A new leader finds such calls in the queue
+   * of first attempts, and must move them to the queue of retries before they run.
    */
   private boolean isRetryDue(Read read) {
     return read.due.isRetryRequested()
@@ -293,7 +301,10 @@ final class ExternalCallScheduler {
     }
   }
 
-  /** Returns false if the call remains, because it is retried or has no failure handler. */
+  /**
+   * Passes a final failure to its handler. Returns false if the call remains pending, because it
+   * will be retried or has no failure handler.
+   */
   private boolean deliverIfFinal(InFlightCall flight, StoredFailure failure) {
     if (!failure.isFinal()) {
       return false;
@@ -316,7 +327,7 @@ final class ExternalCallScheduler {
     }
   }
 
-  /** Makes room for the next call of its queue. */
+  /** Stops tracking a call, which makes room in the window for the next call of its queue. */
   void remove(TimerIndexEntry due) {
     InFlightCall flight = flights.remove(due.offset());
     if (flight != null) {

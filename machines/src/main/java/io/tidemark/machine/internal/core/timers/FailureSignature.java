@@ -71,7 +71,8 @@ public record FailureSignature(
   public static String summaryOf(String reason) {
     String line = STACK_FRAME.matcher(reason).replaceAll("").replace('\n', ' ');
     String start = line.substring(0, Math.min(line.length(), MAX_MESSAGE_LENGTH));
-    // The encoder of node reports rejects half of a surrogate pair, and this replaces it.
+    // Truncation can split a surrogate pair, which would make the node's report fail to encode. The
+    // round trip through UTF-8 replaces the leftover half.
     return new String(start.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
   }
 

@@ -28,7 +28,10 @@ final class FormerLeaderPoll {
   private static final long SILENCE_NANOS = 3_000_000_000L;
   private static final long NEVER = Long.MAX_VALUE;
 
-  /** Limits a question, and an answer without replies, to a small part of the largest message. */
+  /**
+   * A question names one call per this many bytes of the maximum message size, which leaves most of
+   * the answer free for the calls' replies.
+   */
   private static final int BYTES_PER_CALL = 128;
 
   /**

@@ -34,10 +34,13 @@ import java.util.function.Predicate;
  * rescheduled or the leadership changes.
  */
 public final class MachineTimers {
-  /** At most, while the index grows. It includes the queues. */
+  /** The peak heap size per timer, reached while the index grows. It includes the queues. */
   private static final int TIMER_BYTES = 50;
 
-  /** A queue holds one timer for this much of the index, so searches cost the same at any size. */
+  /**
+   * Each queue holds one timer per this many bytes of index. A larger index is thus scanned less
+   * often, and the cost per timer stays constant.
+   */
   private static final int SEARCHED_BYTES = 4 << 10;
 
   final ShortTimerCache recent;
@@ -48,7 +51,7 @@ public final class MachineTimers {
   private final MonotonicClusterTime clusterTime;
   private final MemoryAccount memory;
 
-  /** They stay empty until a leader asks them. */
+  /** The earliest timers of each kind. The queues are filled only when a leader reads them. */
   private final Map<TimerIndexEntry.Kind, EarliestTimersQueue> queues =
       new EnumMap<>(TimerIndexEntry.Kind.class);
 
@@ -118,14 +121,16 @@ public final class MachineTimers {
     return find(TimerRecord.keyOf(id, key)) != null;
   }
 
-  /** Some may be of another machine, whose ID has the same hash. */
+  /**
+   * Visits a state machine's timers and calls, and those of any other whose ID has the same hash.
+   */
   public void forEachOf(String id, Consumer<TimerIndexEntry> visitor) {
     index.forEachIn(
         MachineRecords.ownerOf(TimerRecord.keyOf(id, "")),
         it -> visitor.accept(TimerIndexEntry.of(it)));
   }
 
-  /** Returns the timer that the record ends; or null. */
+  /** Applies a committed record, and returns the entry that it replaces or removes, or null. */
   public TimerIndexEntry apply(Record record) {
     TimerIndexEntry old = find(record.key());
     if (old != null) {
@@ -157,7 +162,10 @@ public final class MachineTimers {
     return old;
   }
 
-  /** Counts more or fewer bytes of calls that a leader has in its heap. */
+  /**
+   * Adjusts the bytes that a leader holds for running calls and parked work, and updates the memory
+   * account.
+   */
   void adjustHeapBytes(long change) {
     heldBytes += change;
     long indexed = Math.max(index.bytes(), (long) TIMER_BYTES * size());
@@ -179,12 +187,12 @@ public final class MachineTimers {
     parked += Integer.signum(due.failures());
   }
 
-  /** Null without one. */
+  /** Returns the committed timer or call with this record key, or null. */
   public TimerIndexEntry find(ByteBuffer key) {
     return TimerIndexEntry.of(index.get(key));
   }
 
-  /** When the next timer of this kind is due, on its clock. */
+  /** Returns when the next timer of this kind is due, on the clock that the kind uses. */
   long nextMs(TimerIndexEntry.Kind kind) {
     TimerIndexEntry first = queues.get(kind).first();
     return first == null ? MonotonicClusterTime.NEVER : first.atMs();
@@ -202,7 +210,7 @@ public final class MachineTimers {
     taken.add(due.offset());
   }
 
-  /** Null without one. */
+  /** Returns the earliest external call in the queue, or null if the queue is empty. */
   TimerIndexEntry firstCall(int callQueue) {
     return queueOf(callQueue).first();
   }
@@ -214,7 +222,8 @@ public final class MachineTimers {
   /**
    * Reschedules a timer in memory, without writing to the log.
    *
-   * @param key null if its record is unreadable; that costs a search
+   * @param key the timer's record key, or null if the record is unreadable, in which case the whole
+   *     index is scanned
    */
   public void move(ByteBuffer key, TimerIndexEntry from, TimerIndexEntry to) {
     dequeue(from);
@@ -258,7 +267,7 @@ public final class MachineTimers {
     parked = (int) in.fields.number();
     callsAndResults = (int) in.fields.number();
     calls.readCheckpoint(in, memory);
-    // A leader may have written the checkpoint, and its attempts have ended with it.
+    // A leader's checkpoint contains failure counts and retry times that applied only to its epoch.
     reset();
     adjustHeapBytes(0);
   }

@@ -41,7 +41,7 @@ public final class ParkedWorkIndex {
     private int count;
     private String example;
 
-    /** It is −1 after the example's item has left, until another item is offered. */
+    /** The offset of the item that supplied the example, or −1 if a new example is needed. */
     private long exampleOffset = -1;
 
     Cause(FailureSignature signature) {
@@ -98,7 +98,10 @@ public final class ParkedWorkIndex {
     }
   }
 
-  /** Leaves as much memory as the index holds, so that it never takes the last room for timers. */
+  /**
+   * Beyond the assured items, the index grows only while as much memory is free as it already uses,
+   * so that it does not crowd out timers.
+   */
   private boolean hasRoom() {
     return byOffset.size() < ASSURED_ITEMS
         || (byOffset.size() < MAX_ITEMS && timers.hasRoom((long) ITEM_BYTES * byOffset.size()));

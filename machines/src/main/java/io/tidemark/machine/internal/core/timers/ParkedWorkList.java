@@ -45,7 +45,8 @@ public final class ParkedWorkList {
     String reason = "%.4000s".formatted(failure.getMessage());
     // Many timers usually fail for one reason, and share its text.
     lastReason = reason.equals(lastReason) ? lastReason : reason;
-    // A call keeps its cause after its last attempt, when advice is appended to the reason.
+    // After a call's last attempt, the reason has advice appended. Index the original message, or
+    // the call would move to a different cause.
     boolean hasGivenUp =
         timer != null && due.isEndless() && ExternalCallRecords.isFailedCall(timer);
     index.failed(
@@ -91,7 +92,10 @@ public final class ParkedWorkList {
         .orElse(trace);
   }
 
-  /** An operator looks at this machine, so its next failures join a full list, too. */
+  /**
+   * Lists this state machine's next failures even if the list is full, because an operator is
+   * inspecting it.
+   */
   public void prefer(String id) {
     preferred = id;
   }
@@ -122,7 +126,7 @@ public final class ParkedWorkList {
     index.remove(due.offset());
   }
 
-  /** Null without one. */
+  /** Returns the item that has been listed longest, or null if the list is empty. */
   public ParkedWorkEntry oldest() {
     return byOffset.isEmpty() ? null : byOffset.values().iterator().next().work();
   }

@@ -24,7 +24,9 @@ public final class PendingExternalCalls {
   private static final int COHORT_BYTES = 90;
   private static final int ORIGIN_BYTES = 140;
 
-  /** The calls that began within a second. */
+  /**
+   * Counts the pending calls that began within one second, which share a start time to save memory.
+   */
   private static final class Cohort {
     private final long startedMs;
     private int calls;
@@ -37,7 +39,9 @@ public final class PendingExternalCalls {
   /** Where and when a call began whose record has been written again after a failed attempt. */
   private record Origin(long offset, long createdMs) {}
 
-  /** By the offset of the call's current record. These calls are in no cohort. */
+  /**
+   * The origins of failed calls, by the offset of the current record. Cohorts exclude these calls.
+   */
   private final Map<Long, Origin> origins = new HashMap<>();
 
   private final TreeSet<Origin> originsByAge =
@@ -45,12 +49,15 @@ public final class PendingExternalCalls {
 
   private final Map<String, Integer> classes = new HashMap<>();
 
-  /** By the offset of the first call. */
+  /** The cohorts, by the offset of the first call in each. */
   private final NavigableMap<Long, Cohort> cohorts = new TreeMap<>();
 
   private int size;
 
-  /** Returns the number of the call's class. Classes beyond the limit share the last number. */
+  /**
+   * Registers a call, and returns the number assigned to its class. Classes beyond the limit share
+   * the last number.
+   */
   int add(TimerRecord call, long offset) {
     ExternalCallProgress progress = call.progress();
     if (progress == null) {

@@ -14,7 +14,7 @@ final class ShortTimerCache {
   private static final long MAX_DELAY_MS = 10_000;
   private static final int MAX_BYTES = 2 << 20;
 
-  /** Of a timer's objects, and its entry here. */
+  /** The heap overhead of a cached timer, including its map entry. */
   private static final int OWN_BYTES = 350;
 
   /**
@@ -28,7 +28,7 @@ final class ShortTimerCache {
   private long bytes;
 
   /**
-   * @param memory its owner counts {@link #bytes} there
+   * @param memory only checked for free room. The cache's owner charges {@link #bytes} to it
    */
   ShortTimerCache(MemoryAccount memory) {
     this.memory = memory;
@@ -46,7 +46,7 @@ final class ShortTimerCache {
     }
   }
 
-  /** Returns null if only the log has it. */
+  /** Removes and returns the cached timer, or returns null if it must be read from the log. */
   TimerRecord remove(long offset) {
     TimerRecord start = byOffset.remove(offset);
     bytes -= start == null ? 0 : bytesOf(start);

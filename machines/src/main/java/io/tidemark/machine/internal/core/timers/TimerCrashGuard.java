@@ -31,7 +31,10 @@ public interface TimerCrashGuard {
     return false;
   }
 
-  /** Runs a timer's command, so that the next process can name it if this one ends meanwhile. */
+  /**
+   * Runs a timer's command and records its name meanwhile, so that the timer can be reported after
+   * a restart if the JVM crashes.
+   */
   default void run(String name, Runnable command) {
     command.run();
   }

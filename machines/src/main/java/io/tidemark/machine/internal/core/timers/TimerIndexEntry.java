@@ -41,7 +41,7 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
       return new TimerIndexEntry(bitsOf(record.startedMs(), bytes), offset);
     }
     boolean hasTime = record.timer().atMs() >= 0;
-    // The start was rounded down, and a delay must never end early.
+    // Add 1 ms, because the start time was rounded down and a delay must never end early.
     long atMs =
         hasTime
             ? record.timer().atMs()
@@ -55,7 +55,7 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
         bitsOf(record.startedMs(), bytes) | ((long) callClass << CLASS_SHIFT), offset);
   }
 
-  /** Null for no entry. */
+  /** Converts a value from the timer index, or returns null if the index had no entry. */
   static TimerIndexEntry of(StreamHead entry) {
     return entry.offset() < 0 ? null : new TimerIndexEntry(entry.number(), entry.offset());
   }
@@ -91,7 +91,10 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
     return atMs() == MAX_MS;
   }
 
-  /** Its number in {@link PendingExternalCalls}; 0 for all but calls. */
+  /**
+   * Returns the number that {@link PendingExternalCalls} gave the call's class, or 0 if this entry
+   * is not an external call.
+   */
   int callClass() {
     return (int) (bits >> CLASS_SHIFT) & MAX_CALL_CLASS;
   }
@@ -113,7 +116,7 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
     return callClass() > 0;
   }
 
-  /** Rounded up to a power of two. */
+  /** Returns the record's size, rounded up to a power of two. */
   int bytes() {
     return 1 << ((bits >> SIZE_SHIFT) & 31);
   }

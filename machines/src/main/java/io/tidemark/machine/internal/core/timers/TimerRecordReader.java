@@ -20,16 +20,16 @@ final class TimerRecordReader {
   private static final int MAX_TIMERS = 128;
   private static final int MAX_BYTES = 512 << 10;
 
-  /** Later timers wait this long for one whose read fails. */
+  /** How long a failing read is retried, during which later timers wait. */
   private static final long RETRY_NANOS = 2_000_000_000L;
 
   static final class Read {
     final TimerIndexEntry due;
 
-    /** Null unless it was read. */
+    /** The timer's record, or null unless the read has succeeded. */
     TimerRecord timer;
 
-    /** Null while the log is asked. */
+    /** The outcome of the latest read request, or null while that request is in flight. */
     ErrorCode error;
 
     private final long failsAt;
@@ -68,7 +68,8 @@ final class TimerRecordReader {
   }
 
   /**
-   * @param known null if it must be read. Otherwise the read ends at once, without a callback
+   * @param known the record if it is already in memory, which completes the read at once and
+   *     without a callback; or null to read it from the log
    */
   void start(TimerIndexEntry due, TimerRecord known) {
     Read read = new Read(due, host.now() + (due.failures() == 0 ? RETRY_NANOS : 0));
@@ -100,7 +101,7 @@ final class TimerRecordReader {
     }
   }
 
-  /** Null until the first read has ended. */
+  /** Returns the oldest read if it has ended, and otherwise null. */
   Read first() {
     return reads.isEmpty() || !reads.peek().hasEnded ? null : reads.peek();
   }

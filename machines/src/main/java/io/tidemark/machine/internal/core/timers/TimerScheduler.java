@@ -38,7 +38,7 @@ import java.util.Map;
  * is not yet committed.
  */
 public final class TimerScheduler implements ExternalCallScheduler.Owner {
-  /** So that a mass of parked timers does not keep the node busy. */
+  /** Limits retries, so that a large number of parked timers cannot keep the node busy. */
   private static final int RETRIES_PER_TICK = 100;
 
   private static final long SOON_MS = 2_000;
@@ -51,13 +51,16 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     /** Returns whether the timer can fire now. Otherwise its machine starts to load. */
     boolean prepare(TimerRecord timer);
 
-    /** Returns false if no load runs, and {@code then} will not either. */
+    /**
+     * Runs {@code then} once the timer's state machine is loaded. Returns false, and never runs the
+     * callback, if no load can be started.
+     */
     boolean afterLoad(TimerRecord timer, Runnable then);
 
     /**
      * Appends the timer's cancellation together with the effects of its command.
      *
-     * @throws MachineFailure when nothing was changed
+     * @throws MachineFailure if the command fails, in which case nothing has changed
      */
     void fire(TimerRecord timer);
 
@@ -66,7 +69,10 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
       return false;
     }
 
-    /** Runs in the group in which an operator discards a received message. */
+    /**
+     * Called when an operator discards a received message. Records that this appends commit
+     * atomically with the discard.
+     */
     default void messageDiscarded(TimerRecord message) {}
   }
 
@@ -119,7 +125,8 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
   }
 
   /**
-   * Fails a step that would silently replace a pending call, including one of its own calls (E10).
+   * Fails a command that would silently replace a pending external call, including a call that the
+   * same command has made (E10).
    */
   public void requireUnusedCallKeys(List<TimerRecord> changes) {
     Map<String, Boolean> pending = new HashMap<>();
@@ -135,7 +142,9 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     }
   }
 
-  /** Only changes that leave more timers than before need room. */
+  /**
+   * Throws if the changes increase the number of timers and there is no memory for the increase.
+   */
   public void requireRoom(List<TimerRecord> changes) {
     Map<ByteBuffer, Boolean> starts = new HashMap<>();
     changes.forEach(it -> starts.put(it.key(), it.timer().command() != null));
@@ -148,7 +157,10 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     }
   }
 
-  /** Appends a start or a cancellation. Both end an older timer with the key, also a parked one. */
+  /**
+   * Appends a timer's start or cancellation. Either replaces an existing timer with the same key,
+   * even a parked one.
+   */
   public void append(TimerRecord change) {
     ByteBuffer key = change.key();
     if (change.timer().command() != null) {
@@ -217,7 +229,10 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     calls.startDue(clusterTime.read());
   }
 
-  /** The kinds take turns, so that a mass of one holds up no other. */
+  /**
+   * Starts to read the records of due timers. Delays, wall-clock timers and retries take turns, so
+   * that a burst of one kind cannot starve the others.
+   */
   private void readDue() {
     for (int idle = 0; idle < KINDS.size() && reads.hasRoom(); ) {
       TimerIndexEntry.Kind kind = KINDS.get(nextKind);
@@ -249,7 +264,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
         && (read.timer == null || !uncommitted.containsKey(read.timer.key()));
   }
 
-  /** The result of a taken call fires like a timer, in the place of that call (E9). */
+  /** Queues an external call's result to fire like a timer, using the call's index entry (E9). */
   @Override
   public void deliver(TimerIndexEntry due, TimerRecord result) {
     reads.start(due, result);
@@ -273,7 +288,10 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
         new MachineFailure(ErrorCode.HANDLER_FAILED, failure.message() + advice, null, thrown));
   }
 
-  /** Returns false if the first timer, and so all others, must wait for its machine. */
+  /**
+   * Processes the first timer in line. Returns false if it, and therefore all later timers, must
+   * wait for its state machine to load.
+   */
   private boolean attempt(Read read) {
     TimerRecord timer = read.timer;
     if (isCurrent(read)) {
@@ -311,7 +329,11 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     }
   }
 
-  /** A failing result replaces its call. As a timer, it runs again at once, and is then listed. */
+  /**
+   * Runs the handler for an external call's outcome. If the handler fails, the outcome replaces the
+   * call in the log, so that the call is not repeated. It is then retried at once like a timer, and
+   * parked if it fails again.
+   */
   private void fireResult(Read read) {
     try {
       runner.fire(read.timer);
@@ -326,7 +348,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
   private void fire(Read read) {
     TimerIndexEntry due = read.due;
     TimerIndexEntry stored = TimerIndexEntry.of(read.timerOrFail(), due.offset(), due.bytes());
-    // Its clock may have gone back since it was due.
+    // Do not fire early if the clock has been set back since the timer became due.
     boolean isEarly =
         due.failures() == 0 && !stored.isEndless() && stored.atMs() > nowMs(stored.kind());
     if (isEarly || runner.isBehind(read.timer.id(), read.timer.timer().key())) {
@@ -346,8 +368,9 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
   }
 
   /**
-   * Retries or discards a parked timer, provided that it has the cause in the payload's type, if
-   * any. The reply says whether there was one. It is null if the request must wait for the log.
+   * Retries or discards parked work for an operator. If the payload's type field holds the ID of a
+   * cause, the work must have failed with that cause. Returns a reply that says whether the work
+   * was found, or null if the request must wait for a log read or a commit.
    */
   public ByteBuffer change(MachineCall call) {
     boolean discards = call.operation() == MachineOperation.DISCARD_TIMER;
@@ -355,7 +378,8 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     String name = ParkedWorkEntry.timerKey(call.key());
     ByteBuffer key = TimerRecord.keyOf(call.id(), name);
     if (ExternalCallRecords.isKey(name) && uncommitted.containsKey(key) && exists(key)) {
-      // The uncommitted record may only count another failed attempt of the same call.
+      // Wait for the commit instead of reporting the call as missing, because the uncommitted
+      // record may only count another failed attempt of the same call.
       return null;
     }
     TimerIndexEntry due = uncommitted.containsKey(key) ? null : timers.find(key);
@@ -418,7 +442,10 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     return MachineReply.of(parked.encode());
   }
 
-  /** Commands and queries need different permissions. */
+  /**
+   * Rejects a query's operation that was sent as a command, or the reverse, because commands and
+   * queries need different permissions.
+   */
   private static void require(boolean fits, MachineCall call) {
     if (!fits) {
       throw new MachineFailure(

@@ -42,7 +42,7 @@ final class TimerThrottle {
     return !turn.isPaused() && bytes < Math.max(MIN_BYTES, Math.min(otherBytes, MAX_BYTES));
   }
 
-  /** Runs one timer, in a group of its own. */
+  /** Fires one timer, whose records form their own atomic group, and counts the bytes written. */
   void run(Runnable firing) {
     log.endGroup();
     long before = log.uncommittedBytes();
