@@ -134,7 +134,10 @@ public final class BackupAdmin {
     return call.result;
   }
 
-  /** Polls without a chain of stages, which would grow for hours. */
+  /**
+   * Polls the controller until one backup task is done. Each poll starts a new stage, because a
+   * chain of stages would keep growing during a task that takes hours.
+   */
   private final class Call {
     private final UUID id = UUID.randomUUID();
     private final CompletableFuture<BackupTaskState> result = new CompletableFuture<>();

@@ -29,7 +29,9 @@ final class BadRecordHandler {
   /** Limits the rate of log lines, because a topic may have very many such records. */
   private static final long LOG_NANOS = 1_000_000_000;
 
-  /** An exception may quote the whole value. */
+  /**
+   * Limits the failure text in logs and headers, because an exception may quote the whole value.
+   */
   private static final int MAX_REASON_LENGTH = 1_000;
 
   private final ConsumerSettings<?, ?> settings;
@@ -80,8 +82,8 @@ final class BadRecordHandler {
   }
 
   /**
-   * Builds the dead letter with a new timestamp. With that of an old record, retention could delete
-   * it immediately.
+   * Builds the dead letter with a new timestamp. If it kept the timestamp of an old record,
+   * retention could delete it immediately.
    */
   private ProducerRecord<ByteBuffer, ByteBuffer> toDeadLetter(
       ConsumerRecord<ByteBuffer, ByteBuffer> record, List<Header> headers) {

@@ -25,7 +25,10 @@ import java.time.Duration;
 final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, CommittableOffsetBatch>> {
   private static final int MAX_GROWTH = 100;
 
-  /** A commit costs the nodes as much as thousands of records that are read. */
+  /**
+   * The pause between commits. One commit costs the brokers as much as serving thousands of
+   * records.
+   */
   private static final Duration BETWEEN_COMMITS = Duration.ofMillis(20);
 
   private enum Timer {
@@ -100,8 +103,8 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
             }
 
             /**
-             * These records are handled. Without a commit, a stream that always fails at the same
-             * record could repeat them after each restart.
+             * Commits the open batch, whose records are already processed. Otherwise, a stream that
+             * always fails at the same record could process them again after each restart.
              */
             @Override
             public void onUpstreamFailure(Throwable failure) {

@@ -33,12 +33,14 @@ public final class CommittableOffsetBatch implements Committable {
     return batch.build();
   }
 
-  /** Gathers the offsets of one batch. */
   static final class Builder {
     private final Map<ConsumerHandle, Map<PartitionId, CommittedOffset>> furthest = new HashMap<>();
     private int size;
 
-    /** Offsets of one partition usually follow each other, so only their furthest is looked up. */
+    /**
+     * The furthest of the latest consecutive offsets from one partition. Offsets usually arrive in
+     * such runs, so the maps are updated once per run instead of once per offset.
+     */
     private @Nullable CommittableOffset furthestOfRun;
 
     void add(CommittableOffset offset) {

@@ -14,8 +14,8 @@ final class CommitterRegistration {
   private final List<ConsumerHandle> consumers = new ArrayList<>();
   private @Nullable ConsumerHandle last;
 
-  /** For the stream's thread. */
-  @SuppressWarnings("ReferenceEquality") // Only a short cut, which runs for each record.
+  /** Registers with the offset's consumer if necessary. Only the stream may call this method. */
+  @SuppressWarnings("ReferenceEquality") // Only a shortcut to avoid a lock for each record.
   void received(CommittableOffset offset) {
     if (offset.consumer() != last) {
       last = offset.consumer();

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionStage;
  * results.
  */
 final class CompactionAdmin {
-  /** A node runs one pass at a time, so more calls would only wait. */
+  /** A node runs one compaction pass at a time, so more concurrent requests would only wait. */
   private static final int PARALLELISM = 16;
 
   private final ActorSystem<?> system;

@@ -29,7 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class CompactionRequestActor extends AbstractBehavior<Object> {
   /**
-   * @param committed the pass must cover the records below it, so a follower must first have them
+   * The replica to compact.
+   *
+   * @param committed the leader's high watermark, which the replica must reach before it compacts
    */
   record Target(String topic, PartitionId partition, int broker, long committed) {}
 
@@ -132,7 +134,8 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
     } else if (replica.highWatermark() < target.committed()) {
       obstacle = "it is behind its leader";
     } else {
-      // A replica that keeps refusing must not extend its time.
+      // Do not restart the timeout after a refusal, or a replica that keeps refusing would never be
+      // skipped.
       readyAt = isRefused ? readyAt : now();
       isRefused = false;
       sendIfDue();
@@ -140,7 +143,10 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
     return this;
   }
 
-  /** A request can be lost. A repeated one joins the running pass. */
+  /**
+   * Sends the compaction request, and repeats it at growing intervals in case it was lost. A
+   * repeated request joins the running pass.
+   */
   private void sendIfDue() {
     if (now() >= sendAt) {
       sendAt = 2 * now() + FIRST_RESEND_NANOS;
@@ -154,7 +160,8 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
     if (answer.error() == ErrorCode.NONE) {
       return end(answer.freedBytes(), answer.remainingBytes(), null);
     }
-    // The replica gets a new cleanup policy a moment after the controller.
+    // INVALID_CONFIG is retried too, because the replica learns of a new cleanup policy a moment
+    // after the controller.
     if (!answer.error().isRetriable() && answer.error() != ErrorCode.INVALID_CONFIG) {
       return fail(answer.error(), answer.message());
     }

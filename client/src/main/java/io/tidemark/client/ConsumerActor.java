@@ -85,7 +85,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   /** Stop, return all partitions to the group, and end. */
   record Shutdown() implements Command {}
 
-  /** Like {@link Shutdown}, within the time that the coordinated shutdown has. */
+  /**
+   * Like {@link Shutdown}, but shortens the wait for commits to fit into the coordinated shutdown.
+   */
   record SystemStops() implements Command {}
 
   /**
@@ -103,7 +105,12 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private record Tick() implements Command {}
 
-  /** The listener has returned, or has thrown the failure. */
+  /**
+   * The application's listener has finished with an event.
+   *
+   * @param next the action that was waiting for the listener
+   * @param failure what the listener threw, or null if it returned normally
+   */
   private record ListenerCompleted(Runnable next, @Nullable Throwable failure)
       implements Command, DeadLetterSuppression {}
 
@@ -143,7 +150,10 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private static final Duration TICK = Duration.ofMillis(50);
 
-  /** The end of a stream reaches its committer and its source in any order. */
+  /**
+   * How long to wait for a final commit after the stream has ended. The source may learn of the end
+   * before the committer has sent its open batch.
+   */
   private static final Duration LAST_COMMIT_DELAY = Duration.ofMillis(200);
 
   private final Setup setup;
@@ -404,7 +414,10 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     return stopping ? this : leave();
   }
 
-  /** A {@link Committer} commits its open batch when its stream fails. */
+  /**
+   * Returns whether to stay in the group a little longer after the stream has failed, because a
+   * {@link Committer} still commits its open batch then.
+   */
   private boolean awaitsLastCommit() {
     long limit =
         commits.isEmpty() ? LAST_COMMIT_DELAY.toMillis() : setup.settings().drainTimeoutMs();
@@ -467,7 +480,10 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     }
   }
 
-  /** Heartbeats and commits continue while the listener runs. */
+  /**
+   * Calls the application's listener on another thread, so that heartbeats and commits continue
+   * meanwhile. Afterwards, this actor runs {@code next}.
+   */
   private void tell(ConsumerEvent event, Runnable next) {
     ActorRef<Command> self = getContext().getSelf();
     listenerExecutor.execute(
@@ -503,7 +519,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
             : new StartPosition.At(assigned.offset(), assigned.leaderEpoch());
     PartitionFeed feed = feed(partition, assigned.partition().topicId(), start);
     reading.put(assigned.partition(), feed);
-    // The listener comes before the partition's first record.
+    // Offer the feed only after the listener has returned, so that no record precedes the event.
     tell(new ConsumerEvent.Assigned(partition), () -> offer(feed));
   }
 

@@ -67,7 +67,7 @@ record ConsumerHandle(
     if (!ended.isDone()) {
       send.accept(result);
     }
-    // The consumer may end with the request in its mailbox.
+    // The consumer may stop with the request still in its mailbox, and would then never answer.
     CompletableFuture.anyOf(result, ended)
         .thenRun(
             () -> {
@@ -92,7 +92,9 @@ record ConsumerHandle(
     consumer.transactionEnded(offsets, failure);
   }
 
-  /** Null for a committed transaction. */
+  /**
+   * Returns why the transaction was aborted or has an unknown outcome, or null if it was committed.
+   */
   static @Nullable Throwable failureOf(TransactionResult result) {
     if (result instanceof TransactionResult.Aborted aborted) {
       return aborted.reason();

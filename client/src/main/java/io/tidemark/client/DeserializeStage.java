@@ -144,7 +144,8 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
         case SKIP -> badRecords.skipped(failure);
         case DEAD_LETTER -> {
           if (record.topic().equals(settings.deadLetterTopic())) {
-            // Each copy would be read and copied again, until the disk is full.
+            // The record comes from the dead-letter topic itself. A copy would be read and copied
+            // again and again, until the disk is full.
             badRecords.skipped(failure);
             return true;
           }

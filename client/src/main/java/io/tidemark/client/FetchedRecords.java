@@ -43,14 +43,18 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   private int leaderEpoch;
 
   /**
-   * The offset after the current batch, and after the batches without visible records behind it.
+   * The offset at which to resume after the current batch. It skips directly following batches of
+   * the same leader epoch that have no visible records.
    */
   private long hiddenEnd;
 
-  /** Whether the reader is at a record that was not passed yet. */
+  /** Whether the reader is positioned at a record that the caller has not consumed yet. */
   private boolean isAtRecord;
 
-  /** The offset after the last passed record, also of earlier fetches. Null marks no gaps. */
+  /**
+   * The offset that follows the last consumed record, carried over from earlier fetches. Null if
+   * compaction gaps are not marked.
+   */
   private @Nullable AtomicLong expected;
 
   /**
@@ -72,7 +76,10 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
             .toList();
   }
 
-  /** Adds a {@link CompactionGapHeader} where a topic of machines has a gap. */
+  /**
+   * Enables the {@link CompactionGapHeader} on records next to a gap, if this is a state machine
+   * topic.
+   */
   FetchedRecords markingGaps(AtomicLong ofReader) {
     expected = TopicName.isOfMachines(topic) ? ofReader : null;
     return this;
@@ -98,7 +105,8 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
     reader = batch.reader();
     leaderEpoch = batch.leaderEpoch();
     for (; nextOfAll < all.size() && all.get(nextOfAll) != following; nextOfAll++) {
-      // Stop at the record's epoch: a later offset with this epoch would look like a truncation.
+      // Do not skip into a later leader epoch. That offset, combined with this record's epoch,
+      // would look like a log truncation.
       if (all.get(nextOfAll).leaderEpoch() == leaderEpoch) {
         hiddenEnd = Math.min(until, all.get(nextOfAll).nextOffset());
       }

@@ -37,7 +37,7 @@ final class GroupCoordinatorClient {
 
   /** Fails with {@link GroupException}. */
   CompletionStage<List<CommittedOffset>> committedOffsets(String groupId) {
-    // Kafka's clients commit a negative offset for none.
+    // Kafka's clients commit a negative offset to say that they have no position.
     return ask(new FetchOffsets(groupId), OffsetsFetched.class)
         .thenApply(all -> all.offsets().stream().filter(it -> it.offset() >= 0).toList());
   }

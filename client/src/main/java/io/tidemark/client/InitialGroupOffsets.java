@@ -40,7 +40,10 @@ final class InitialGroupOffsets {
   private final ConsumerSettings<?, ?> settings;
   private final TidemarkClient client;
 
-  /** The feeds of a topic share one search. */
+  /**
+   * The running lookup of the group's offsets for each topic ID, which all partitions of the topic
+   * share.
+   */
   private final Map<UUID, CompletableFuture<Map<Integer, Long>>> searches =
       new ConcurrentHashMap<>();
 
@@ -89,7 +92,8 @@ final class InitialGroupOffsets {
                       .collect(
                           Collectors.toMap(
                               it -> it.partition().partition(), CommittedOffset::offset));
-              // The commit of another member may come first.
+              // Read the offsets back after the commit, because another member's commit may have
+              // won.
               return found.isEmpty()
                   ? commitEnds(topic, id).thenCompose(done -> search(topic, id))
                   : CompletableFuture.completedFuture(found);

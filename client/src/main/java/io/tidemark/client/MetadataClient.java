@@ -57,7 +57,10 @@ final class MetadataClient {
             });
   }
 
-  /** Waits for a controller that is being replaced. Only for requests that are safe to repeat. */
+  /**
+   * Sends a request to the controller, and retries after retriable errors, for example during a
+   * controller failover. The request must be safe to repeat.
+   */
   CompletionStage<ControllerResponse> ask(
       ControllerRequest request, BiFunction<ErrorCode, String, RuntimeException> silent) {
     return RequestRetrier.orFail(
@@ -70,7 +73,10 @@ final class MetadataClient {
         .thenApply(ControllerAnswered::response);
   }
 
-  /** Only for requests that are safe to repeat. */
+  /**
+   * Sends a request to the controller, and retries until {@code isFinal} accepts the response's
+   * error code. The request must be safe to repeat.
+   */
   private CompletionStage<ControllerResponse> ask(
       @Nullable String topic, ControllerRequest request, Predicate<ErrorCode> isFinal) {
     return RequestRetrier.orFail(
@@ -102,7 +108,10 @@ final class MetadataClient {
                 });
   }
 
-  /** The broker that answers may learn of the topic later than the controller. */
+  /**
+   * Looks up the ID of an existing topic. It retries while the topic is unknown, because the broker
+   * that answers may learn of the topic later than the controller.
+   */
   private CompletionStage<UUID> idOf(String topic) {
     return lookUp(topic, found -> found.topicId() != null || found.error() != ErrorCode.NONE)
         .thenApply(

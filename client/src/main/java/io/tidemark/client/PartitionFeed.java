@@ -28,8 +28,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Fetches the records of one partition for a consumer, as a stream source with one element per
- * fetch. It finds the start offset, and applies the {@code offset-reset} policy when an offset is
- * out of range. {@link DeserializeStage} later emits the individual records.
+ * fetch. {@link DeserializeStage} later emits the individual records. The feed finds the start
+ * offset, and applies the {@code offset-reset} policy when an offset is out of range. As an
+ * exception to that policy, a group member that commits offsets and has {@code offset-reset =
+ * latest} moves to the nearest offset that the log has. If retention has deleted its position, it
+ * thus continues at the log's start, because jumping to the end would skip more records with every
+ * restart. A position from another cluster still moves to the end.
  *
  * <p>Invariant: after {@link #stop}, no further record is emitted, and {@link #end} is the position
  * after the last one. When a partition is revoked, the consumer therefore knows which commit to
@@ -47,10 +51,12 @@ final class PartitionFeed {
   record Fetched(PartitionFeed feed, FetchedRecords records, long lastOffset, Run run) {}
 
   /**
-   * One run of {@link #source}. A cancelled one may still emit records when the next has begun.
+   * The state of one materialization of {@link #source}. It is not shared, because a cancelled
+   * stream may still emit records after the next one has started.
    *
-   * @param share accounts for the records' memory
-   * @param expected for {@link FetchedRecords#markingGaps}; −1 before the first fetch
+   * @param share accounts for the memory of the fetched records
+   * @param expected the offset that should come next, from which {@link FetchedRecords#markingGaps}
+   *     detects compaction gaps; −1 before the first fetch
    */
   record Run(FetchMemoryLimiter.Share share, OffsetGapDetector order, AtomicLong expected) {
     Run(FetchMemoryLimiter.Share share) {
@@ -59,10 +65,10 @@ final class PartitionFeed {
   }
 
   /**
-   * The same for all feeds of a consumer.
+   * What all feeds of one consumer share.
    *
-   * @param byHand whether its partitions were assigned by hand, and not by a group
-   * @param commits whether it commits offsets
+   * @param byHand whether the consumer's partitions were assigned manually rather than by a group
+   * @param commits whether the consumer commits offsets
    */
   record ConsumerContext(
       ConsumerHandle consumer,
@@ -80,15 +86,21 @@ final class PartitionFeed {
 
   private final boolean commits;
 
-  /** Whether its group commits, and has {@code offset-reset = latest}. */
+  /**
+   * Whether the consumer is a group member that commits offsets and has {@code offset-reset =
+   * latest}.
+   */
   private final boolean usesInitialGroupOffsets;
 
-  /** Whether positions of this feed are stored with its topic's ID, so that it must not change. */
+  /**
+   * Whether the feed fails if the topic is deleted and created again, because its positions are
+   * stored with the old topic's ID.
+   */
   private final boolean keepsTopic;
 
   /**
-   * The ID of the topic that the group has assigned; null for a partition assigned by hand. The
-   * group replaces the feeds of a deleted topic, so this one waits for that and reads no other.
+   * The ID of the topic that the group has assigned, or null for a manually assigned partition. The
+   * feed never reads a new topic of the same name, but waits for the group to revoke the partition.
    */
   private final @Nullable UUID assigned;
 
@@ -144,7 +156,10 @@ final class PartitionFeed {
     return start;
   }
 
-  /** The application has handled the records before it. */
+  /**
+   * Records that the application has processed everything before this position, so that the source
+   * resumes there if it is run again.
+   */
   synchronized void handled(CommittedOffset next) {
     if (!(start instanceof StartPosition.At at)
         || next.isBeyond(new CommittedOffset(next.partition(), at.offset(), at.lastEpoch()))) {
@@ -190,7 +205,8 @@ final class PartitionFeed {
    */
   boolean mayEmit(ConsumerRecord<?, ?> record) {
     ReadPosition next = new ReadPosition(record.nextOffset(), record.leaderEpoch());
-    // Only a stop may refuse the record. A cancelled run that still emits may not.
+    // Update atomically, so that only a stop refuses the record, and not a concurrent update by a
+    // cancelled run that is still emitting.
     return emitted.accumulateAndGet(next, (old, now) -> old == STOPPED ? old : now) != STOPPED;
   }
 
@@ -275,7 +291,10 @@ final class PartitionFeed {
     return offset.thenApply(this::begunAt);
   }
 
-  /** The log's end moves on, so a second run must not look for it again. */
+  /**
+   * Remembers the offset to which a start at the log's end was resolved. If a second run of the
+   * source looked up the end again, it would skip the records written in between.
+   */
   private synchronized ReadPosition begunAt(long offset) {
     if (start instanceof StartPosition.Latest) {
       start = new StartPosition.At(offset, -1);

@@ -21,7 +21,7 @@ public final class PartitionOffset {
   final CommittableOffset read;
   final OffsetCounters counts;
 
-  /** From 1, among the offsets of its feed. */
+  /** The position among the records that the partition's feed has emitted, starting at 1. */
   final long number;
 
   private boolean hasRecords;

@@ -53,7 +53,10 @@ public final class PartitionReader {
   private final ActorRef<ReaderActor.Command> actor;
   private final CompletableFuture<Done> ended;
 
-  /** Includes calls that arrive after the actor has stopped. */
+  /**
+   * The pending requests. They are tracked here, so that they also fail if they reach the actor
+   * after it has stopped.
+   */
   private final Set<CompletableFuture<?>> unanswered = ConcurrentHashMap.newKeySet();
 
   private volatile int servedBy = -1;
@@ -210,7 +213,7 @@ public final class PartitionReader {
                     new ReadPosition(offset, -1), from -> next(from, until, expected)))
         // Not mapConcat, which would decompress and build all records of an answer at once.
         .flatMapConcat(records -> Source.fromIterator(() -> records))
-        // Resuming would drop the rest of an answer.
+        // A resuming supervision strategy would silently drop the rest of a fetch response.
         .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()));
   }
 
@@ -253,7 +256,10 @@ public final class PartitionReader {
     }
   }
 
-  /** Returns whether a range has a record; markers and removed offsets are none. */
+  /**
+   * Returns whether a range of offsets may contain a record, as opposed to only transaction markers
+   * and removed offsets.
+   */
   CompletionStage<Boolean> hasRecord(long from, long until) {
     if (from >= until) {
       return CompletableFuture.completedFuture(false);
@@ -262,7 +268,8 @@ public final class PartitionReader {
         .thenCompose(
             served -> {
               long next = new ReadPosition(from, -1).behind(served.response()).offset();
-              // Without progress, the rest is unknown.
+              // If the fetch made no progress, the rest of the range is unknown, so assume a
+              // record.
               return next <= from
                       || new FetchedRecords(
                               topic, served.topicId(), partition, served.response(), from, until)

@@ -41,7 +41,7 @@ final class PendingSend extends CompletableFuture<RecordMetadata> implements Run
 
   @Override
   public void run() {
-    // First, so that the producer can close while a callback blocks.
+    // Release the memory first, so that the producer can close even while a callback blocks.
     memory.release(bytes);
     if (failure == null) {
       complete(written);

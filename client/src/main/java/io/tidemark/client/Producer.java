@@ -43,7 +43,7 @@ public final class Producer<K, V> {
   private final RecordSender<K, V> sender;
   private final Supplier<CompletionStage<Done>> closeAtShutdown = this::close;
 
-  /** Null without a transactional id. */
+  /** Runs this producer's transactions, or is null if the producer has no transactional ID. */
   private final @Nullable TransactionRunner transactor;
 
   private Producer(ProducerSettings<K, V> settings) {

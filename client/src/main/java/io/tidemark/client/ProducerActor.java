@@ -109,7 +109,10 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private long reported;
 
-  /** The record with which the core failed. The core may not have stored it. */
+  /**
+   * The record for which the core threw an exception. The core may not have stored it, in which
+   * case this actor must fail the record when it stops.
+   */
   private @Nullable OutgoingRecord recordThatThrew;
 
   private long reportAt;
@@ -151,9 +154,6 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       ProducerMemoryLimiter memory,
       SendResultDispatcher results) {}
 
-  /**
-   * @param sends the records to send
-   */
   static Behavior<Command> create(String topic, SendQueue sends, Setup setup) {
     return Behaviors.setup(
         context ->

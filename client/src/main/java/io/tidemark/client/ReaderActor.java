@@ -48,7 +48,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   sealed interface Call extends Command {
     CompletableFuture<?> result();
 
-    /** Its time limit; null for none. */
+    /** Returns the request's timeout, or null if it may wait indefinitely. */
     @Nullable Duration timeout();
   }
 
@@ -104,7 +104,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   private final long origin = System.nanoTime();
   private Map<Integer, String> brokers = Map.of();
 
-  /** The core is working on the first one. */
+  /** The pending requests in order of arrival. The core is working on the first one. */
   private final Deque<Waiting> calls = new ArrayDeque<>();
 
   private final CompletableFuture<Done> ended;

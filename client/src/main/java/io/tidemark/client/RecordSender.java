@@ -48,7 +48,7 @@ final class RecordSender<K, V> {
     }
   }
 
-  /** Takes the records of a transaction, which may have to wait for its begin. */
+  /** Accepts the records of a transaction, and buffers them until the transaction has begun. */
   @FunctionalInterface
   interface OpenTransaction {
     void add(Topic topic, OutgoingRecord record);
@@ -59,7 +59,10 @@ final class RecordSender<K, V> {
   private final ProducerMemoryLimiter memory;
   private final ProducerClock time;
 
-  /** Completes all stages of the producer, so that a flush follows its records. */
+  /**
+   * The queue through which the producer's stages are completed. Sharing it lets a flush complete
+   * after the stages of its records.
+   */
   final ElasticThreadPool.TaskQueue stages;
 
   private final Map<String, Topic> topics = new ConcurrentHashMap<>();
@@ -139,7 +142,7 @@ final class RecordSender<K, V> {
     String topic = record.topic();
     int partition = record.partition();
     if (record.headers().size() > RecordReader.MAX_HEADERS) {
-      // The leader would reject the other records of its batch, too.
+      // Reject the record here, because the leader would reject its whole batch.
       throw new ProducerException(
           ErrorCode.MESSAGE_TOO_LARGE,
           topic,
@@ -161,7 +164,10 @@ final class RecordSender<K, V> {
         callback);
   }
 
-  /** The topic's actor reads it later, when the caller may have used its buffer again. */
+  /**
+   * Copies a header's value, because the topic's actor reads it later, when the caller may already
+   * have reused the buffer.
+   */
   private static Header copyOf(Header header) {
     ByteBuffer value = header.value();
     return value == null
@@ -170,7 +176,10 @@ final class RecordSender<K, V> {
             header.key(), ByteBuffer.allocate(value.remaining()).put(value.duplicate()).flip());
   }
 
-  /** Passes the record to its topic's actor, which will complete it. Returns null then. */
+  /**
+   * Passes the record to its transaction or its topic's actor. Returns null on success, and
+   * otherwise releases the record's memory and returns the reason.
+   */
   private @Nullable RuntimeException enqueue(
       ProducerRecord<K, V> record, OutgoingRecord outgoing, @Nullable OpenTransaction transaction) {
     try {

@@ -74,8 +74,9 @@ final class SendResultDispatcher {
   }
 
   /**
-   * An empty buffer means that every callback has returned. The memory is released before the next
-   * callback, which may need it to send again.
+   * Runs the records' callbacks. A record's memory is released only after its callback, so an empty
+   * buffer means that every callback has returned. It is released before the next callback, which
+   * may need the memory to send again.
    */
   private void callAll(
       Settled records, IntFunction<@Nullable RecordMetadata> written, @Nullable Throwable failure) {

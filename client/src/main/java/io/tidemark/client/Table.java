@@ -108,7 +108,7 @@ public final class Table<K, V> implements AutoCloseable {
             view::nextChanges,
             subscriber -> CompletableFuture.completedFuture(view.unsubscribe(subscriber)))
         .<TableChange<K, V>>mapConcat(changes -> changes)
-        // Resuming would ask a failed table again and again.
+        // A resuming supervision strategy would poll a failed table endlessly.
         .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()));
   }
 

@@ -44,7 +44,10 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
 
   private record LookupFailed(Throwable failure) implements Command {}
 
-  /** Counts only while the table still uses these readers. */
+  /**
+   * The result of a read. It is ignored if the table has since replaced these readers in order to
+   * reload.
+   */
   private record Answered(TableReaders<?, ?> readers, Answer answer) implements Command {}
 
   private sealed interface Answer {}

@@ -33,7 +33,10 @@ final class TableReaders<K, V> {
   private final Consumer<SerializationException> skipped;
   private final List<CompletionStage<PartitionReader>> forRecords = new ArrayList<>();
 
-  /** Separate, because a reader answers in order, and its fetch waits for new records. */
+  /**
+   * Separate readers for looking up end offsets. A reader handles one request at a time, so a
+   * lookup would otherwise queue behind a fetch that waits for new records.
+   */
   private final List<CompletionStage<PartitionReader>> forEnds = new ArrayList<>();
 
   TableReaders(

@@ -37,7 +37,10 @@ final class TableView<K, V> {
    * value. This bounds the memory of a stream that stands still while keys come and go.
    */
   static final class Subscriber<K, V> {
-    /** For each changed key, whether the stream has a value for it. */
+    /**
+     * The keys that are still to be emitted, each with whether the stream has already received a
+     * value for it, and so must be told of a deletion.
+     */
     private final Map<K, Boolean> pending = new LinkedHashMap<>();
 
     private @Nullable CompletableFuture<Optional<List<TableChange<K, V>>>> demand;
@@ -60,7 +63,8 @@ final class TableView<K, V> {
 
   Optional<V> get(K key) {
     V value = values.get(key);
-    // Afterwards, because the end removes all values.
+    // Check after the read, because stopping the table clears the values, which would make the key
+    // look absent.
     requireOpen();
     return Optional.ofNullable(value);
   }
@@ -82,7 +86,10 @@ final class TableView<K, V> {
     return new IllegalStateException("the table of topic '%s' %s".formatted(topic, state), cause);
   }
 
-  /** Returns the number of the last waiting call. */
+  /**
+   * Registers a caller that waits for the table to catch up. Returns the sequence number of the
+   * latest registered caller, starting at 1.
+   */
   synchronized long awaitCatchUp(CompletableFuture<Done> call) {
     if (hasEnded) {
       call.completeExceptionally(ended());
@@ -103,7 +110,9 @@ final class TableView<K, V> {
     }
   }
 
-  /** Only the differences become changes. */
+  /**
+   * Replaces the contents after a load. Subscribers are told only of the keys whose values differ.
+   */
   synchronized void replace(Map<K, V> loaded) {
     Map<K, @Nullable V> changes = new HashMap<>(loaded);
     values.forEach(
@@ -117,9 +126,7 @@ final class TableView<K, V> {
     change(changes);
   }
 
-  /**
-   * @param changes null deletes a key
-   */
+  /** Applies changes and notifies the subscribers. A null value deletes its key. */
   synchronized void change(Map<K, @Nullable V> changes) {
     if (!hasEnded) {
       changes.forEach(this::change);
@@ -149,7 +156,10 @@ final class TableView<K, V> {
     return Done.getInstance();
   }
 
-  /** Completes when there are changes; without any when the table is closed. */
+  /**
+   * Returns the subscriber's next changes as soon as there are any, or an empty result once the
+   * table is closed.
+   */
   synchronized CompletionStage<Optional<List<TableChange<K, V>>>> nextChanges(
       Subscriber<K, V> subscriber) {
     var demand = new CompletableFuture<Optional<List<TableChange<K, V>>>>();
@@ -183,9 +193,10 @@ final class TableView<K, V> {
   }
 
   /**
-   * Only the first call counts.
+   * Clears the table, fails the waiting callers and ends the streams of changes. Further calls have
+   * no effect.
    *
-   * @param cause null when the application has closed the table
+   * @param cause the table's failure, or null if the application has closed the table
    */
   synchronized void end(@Nullable Throwable cause) {
     if (!hasEnded) {

@@ -233,7 +233,10 @@ public final class TidemarkClient {
     return system;
   }
 
-  /** Runs the application's code, and completes each stage that the application gets. */
+  /**
+   * Returns the thread pool that runs application callbacks and completes the stages that the API
+   * returns.
+   */
   ElasticThreadPool pool() {
     return pool;
   }
@@ -252,7 +255,10 @@ public final class TidemarkClient {
     return spawner.spawn(behavior);
   }
 
-  /** For an actor that calls the application. */
+  /**
+   * Spawns an actor on the application dispatcher, because the actor calls application code, which
+   * may block.
+   */
   <T> CompletionStage<ActorRef<T>> spawnInPool(Behavior<T> behavior) {
     return spawner.spawn(behavior, DispatcherSelector.fromConfig(ApplicationDispatcher.ID));
   }

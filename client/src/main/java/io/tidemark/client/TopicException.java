@@ -35,7 +35,10 @@ public final class TopicException extends TidemarkException {
     super(error, text(error, topic == null ? "the cluster" : "topic '" + topic + "'", reason));
   }
 
-  /** The controller's message already contains the topic. */
+  /**
+   * Builds the message, without repeating the topic if the controller's reason already starts with
+   * it.
+   */
   private static String text(ErrorCode error, String subject, String reason) {
     return reason.startsWith(subject)
         ? error + ": " + reason

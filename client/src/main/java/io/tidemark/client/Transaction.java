@@ -49,10 +49,16 @@ public final class Transaction<K, V> {
   private final AtomicLong acknowledged = new AtomicLong();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
-  /** The records that wait for the end of the previous transaction; null after it. */
+  /**
+   * The records that wait for the previous transaction to end. Null once it is this transaction's
+   * turn.
+   */
   private @Nullable List<BufferedRecords> held = new ArrayList<>();
 
-  /** Null unless the transaction has begun. */
+  /**
+   * The producer ID and epoch with which the records are written, or null unless the transaction
+   * has begun.
+   */
   private @Nullable TransactionalProducer identity;
 
   private long sent;
@@ -161,7 +167,11 @@ public final class Transaction<K, V> {
     topic.add(record);
   }
 
-  /** The body has ended, with this exception or with null. */
+  /**
+   * Marks the end of the transaction's body.
+   *
+   * @param thrown the body's exception, or null if the body succeeded
+   */
   void close(@Nullable Throwable thrown) {
     fail(thrown);
     synchronized (this) {
@@ -171,9 +181,9 @@ public final class Transaction<K, V> {
   }
 
   /**
-   * Writes the records. Completes when the body has ended and all of them have a result.
+   * Writes the records. Completes when the body has ended and every record has a result.
    *
-   * @param begun null when the transaction has failed instead
+   * @param begun the producer ID and epoch, or null if the transaction could not begin
    */
   CompletionStage<Void> write(@Nullable TransactionalProducer begun) {
     synchronized (this) {
@@ -188,7 +198,10 @@ public final class Transaction<K, V> {
                 topics.stream().map(RecordSender.Topic::flush).toArray(CompletableFuture[]::new)));
   }
 
-  /** Null when the written transaction may be committed. */
+  /**
+   * Returns why the transaction must be aborted, or null if it may be committed. Call this method
+   * after the records have been written.
+   */
   @Nullable Throwable failure() {
     if (acknowledged.get() < sent) {
       fail(new IllegalStateException("the producer has stopped"));
@@ -212,7 +225,7 @@ public final class Transaction<K, V> {
         .toList();
   }
 
-  /** Tells the sources of its offsets how it ended. */
+  /** Reports the outcome to the consumers whose offsets are part of this transaction. */
   TransactionResult ended(TransactionResult result) {
     if (result instanceof TransactionResult.Committed) {
       runs.values().forEach(TransactionOffsetRange::committed);

@@ -24,7 +24,10 @@ final class TransactionOffsetRange {
     last = next;
   }
 
-  /** Null if it may be committed. Call it when the previous transaction has ended. */
+  /**
+   * Returns why these offsets must not be committed, or null if they may be. Call this method only
+   * after the previous transaction has ended.
+   */
   @Nullable RuntimeException failure() {
     PartitionOffset wrong = first.number == first.counts.committed + 1 ? misplaced : first;
     return wrong == null

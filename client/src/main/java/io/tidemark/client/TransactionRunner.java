@@ -89,7 +89,8 @@ final class TransactionRunner {
     if (failure == null) {
       return ask((core, now) -> core.commit(commits, now)).thenApply(this::resultOf);
     }
-    // The coordinator's error says more than a record's, such as who has fenced this producer.
+    // Prefer the coordinator's error to a record's, because it says more, such as who has fenced
+    // this producer.
     return ask(TransactionCore::abort)
         .thenApply(this::failureOf)
         .thenApply(

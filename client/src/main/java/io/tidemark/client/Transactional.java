@@ -38,10 +38,16 @@ import org.jspecify.annotations.Nullable;
  * {@link Consumer#restartOnFailures}, to resume after the last committed transaction.
  */
 public final class Transactional {
-  /** Outside of the nodes, a dead member's open transaction blocks its partitions for this long. */
+  /**
+   * The highest transaction timeout of a flow. If a group member outside the cluster crashes, its
+   * open transaction blocks its partitions until the timeout.
+   */
   private static final int MAX_TIMEOUT_MS = 10_000;
 
-  /** A flow gathers further transactions while it writes one, so each gets a part of the memory. */
+  /**
+   * Divides the buffer memory among transactions, because a flow collects records for further
+   * transactions while it writes one.
+   */
   private static final int BUFFER_PARTS = 4;
 
   private Transactional() {}
@@ -178,7 +184,8 @@ public final class Transactional {
   /**
    * An envelope with its records as bytes, so that its size is known while it waits.
    *
-   * @param failure null if there is none. It aborts the transaction, which also fails the source
+   * @param failure why serialization failed, or null. A failure aborts the transaction, which also
+   *     fails the source
    */
   private record Serialized<K, V>(
       Envelope<K, V> envelope,

@@ -22,7 +22,10 @@ final class UnfinishedMessages {
   private final String type;
   private final Set<String> parkedQueues = new HashSet<>();
 
-  /** By receiving type, the offset of the last message, until all messages are acknowledged. */
+  /**
+   * The offset of the last message sent to each state machine type. An entry is removed once all
+   * messages to that type are acknowledged.
+   */
   private final SortedMap<String, Long> lastSent = new TreeMap<>();
 
   UnfinishedMessages(String type) {
@@ -55,7 +58,7 @@ final class UnfinishedMessages {
                   + " with 'tidemark machine %s', and retry or discard them")
               .formatted(type));
     }
-    // Nobody misses a message whose sender and receiver are removed together.
+    // Ignore messages within the type, because their senders and receivers are removed together.
     return lastSent.keySet().stream()
         .filter(receiver -> !receiver.equals(type))
         .findFirst()

@@ -48,7 +48,7 @@ public final class ActorSpawner {
   }
 
   /**
-   * @param props of the spawned actors
+   * @param props the default props of the spawned actors
    */
   public ActorSpawner(ActorSystem<?> system, String name, Props props) {
     this.systemName = system.name();

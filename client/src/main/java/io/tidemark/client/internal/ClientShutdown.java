@@ -16,7 +16,10 @@ import java.util.function.Supplier;
  * thread-safe.
  */
 public final class ClientShutdown {
-  /** How long consumers wait for their last commits. The whole phase has 5 s by default. */
+  /**
+   * How long consumers wait for their last commits. By default, the whole phase of the coordinated
+   * shutdown times out after 5 s.
+   */
   public static final int DRAIN_MS = 2_000;
 
   private static final int LEAVE_MS = 500;
@@ -34,7 +37,7 @@ public final class ClientShutdown {
         };
     consumers.add(close);
     ended.thenRun(() -> consumers.remove(close));
-    // A stream that restarts must not take partitions again.
+    // A stream that restarts during the shutdown must not be assigned partitions again.
     if (hasBegun) {
       leave.run();
     }

@@ -17,7 +17,7 @@ import java.util.Optional;
 public final class TopicDiscovery {
   private static final long ASK_NANOS = 1_000_000_000L;
 
-  /** A new topic is not known to all brokers immediately. */
+  /** Delays the warning, because a new topic is not known to all brokers immediately. */
   private static final long WARN_AFTER_NANOS = 5_000_000_000L;
 
   private static final long SEARCH_TIMEOUT_NANOS = 30_000_000_000L;

@@ -33,7 +33,8 @@ public final class ExpectedClassCheck {
   }
 
   /**
-   * @throws ClassCastException unless both belong to the class or to a subclass
+   * @throws ClassCastException unless the serializer and the manifest belong to the expected class
+   *     or a subclass
    */
   void check(int serializer, String manifest) {
     Label label = new Label(serializer, manifest);
@@ -62,7 +63,11 @@ public final class ExpectedClassCheck {
             .anyMatch(it -> type.isAssignableFrom(it) && uses(it, label.serializer()));
   }
 
-  /** Runs no code of the class. A loader would keep a lock for each name that it cannot load. */
+  /**
+   * Loads a class, if it exists, without initializing it. The class file is looked up first,
+   * because a class loader keeps a lock object for every name that it is asked for, so made-up
+   * names would leak memory.
+   */
   private Stream<Class<?>> load(String name) {
     try {
       return loader.getResource(name.replace('.', '/') + ".class") == null

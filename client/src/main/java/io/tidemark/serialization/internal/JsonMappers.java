@@ -51,7 +51,10 @@ public final class JsonMappers {
     }
   }
 
-  /** This mapper could write Scala's options and collections, but could not read them again. */
+  /**
+   * Rejects Scala's options and collections if Scala support is missing, because the mapper would
+   * write them in a form that it cannot read back.
+   */
   private static final class RejectScalaLibrary extends BeanSerializerModifier {
     @Override
     public JsonSerializer<?> modifySerializer(

@@ -13,20 +13,22 @@ import java.util.ServiceLoader;
  * ServiceLoader}.
  */
 public interface ScalaSupport {
-  /** Empty without that module. */
+  /** The implementation, or empty if {@code scaladsl} is not on the class path. */
   Optional<ScalaSupport> FOUND =
       ServiceLoader.load(ScalaSupport.class, ScalaSupport.class.getClassLoader()).findFirst();
 
   void addTo(ObjectMapper mapper);
 
   /**
-   * The type argument with which a class implements an interface.
+   * Returns the type argument with which a class implements a generic interface, or the erased type
+   * if Scala knows no better one.
    *
-   * @param erased as the class file has it, with {@code Object} for each of Scala's primitive types
+   * @param erased the type in the class file, which has {@code Object} for each of Scala's
+   *     primitive types
    */
   JavaType argumentOf(Class<?> type, Class<?> generic, JavaType erased, TypeFactory types);
 
-  /** The same for a field. Both return the erased type if Scala knows no better one. */
+  /** Returns the declared type of a field, or the erased type if Scala knows no better one. */
   JavaType typeOfField(Class<?> owner, String name, JavaType erased, TypeFactory types);
 
   /** The concrete classes of a sealed type; for any other class, only itself. */

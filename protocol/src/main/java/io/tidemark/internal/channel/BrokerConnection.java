@@ -34,13 +34,16 @@ import java.util.concurrent.atomic.AtomicInteger;
  * must create a new instance to reconnect.
  */
 public final class BrokerConnection {
-  /** Longer than a broker takes for any answer. */
+  /**
+   * After this time, an unanswered request is failed and forgotten. A broker takes less time for
+   * any response.
+   */
   private static final long RESPONSE_TIMEOUT_NANOS = 60_000_000_000L;
 
   private static final int MAX_FRAME_BYTES = 1 << 30;
 
   /**
-   * @param type of the answer
+   * @param type the class of the expected response
    */
   private record PendingRequest(Class<?> type, long sentAt, CompletableFuture<Object> answer) {}
 
@@ -106,7 +109,10 @@ public final class BrokerConnection {
     }
   }
 
-  /** By {@link System#nanoTime}; only after it has failed. */
+  /**
+   * Returns the {@link System#nanoTime} at which the connection failed. The value is meaningless
+   * before a failure.
+   */
   public long failedAt() {
     return failedAt;
   }
@@ -115,7 +121,10 @@ public final class BrokerConnection {
     return open != null && failure == null;
   }
 
-  /** Returns whether it ended at least so long ago. It never opens again. */
+  /**
+   * Returns whether the connection failed at least this long ago. A failed connection never
+   * reopens.
+   */
   public boolean hasFailedFor(long nanos) {
     return failure != null && System.nanoTime() - failedAt >= nanos;
   }

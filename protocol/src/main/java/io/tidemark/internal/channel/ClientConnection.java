@@ -20,7 +20,7 @@ import java.nio.ByteBuffer;
  * or its share of the memory for requests.
  */
 final class ClientConnection implements FramedConnection.Handler, ClientMemoryLimiter.Holder {
-  /** The memory of the objects around an unanswered request. */
+  /** The memory that is charged for each unanswered request in addition to its bytes. */
   private static final int REQUEST_BYTES = 1 << 10;
 
   private static final long MEMORY_WAIT_NANOS = 1_000_000;

@@ -150,7 +150,8 @@ public final class ConnectionsExtension implements Extension {
   }
 
   /**
-   * Where the ports listen. Others may reach the node at an address that its machine does not have.
+   * Returns the host to which the ports bind. It can differ from the address at which others reach
+   * the node, for example behind NAT.
    */
   String host() {
     String bind =
@@ -194,7 +195,8 @@ public final class ConnectionsExtension implements Extension {
                             .formatted(target.port(), target.address(), fault)));
     ClientHandshake greeting =
         new ClientHandshake(connection, credentials.with(identity), target, opened);
-    // If the loop ends before it runs the task, it closes the socket.
+    // Register with the loop first, so that the loop closes the socket if it stops before it starts
+    // the handshake.
     connection.join(handshakeLoop);
     handshakeLoop.schedule(0, () -> connection.greet(greeting, target.address()));
     return connection;
@@ -204,7 +206,7 @@ public final class ConnectionsExtension implements Extension {
    * Starts to answer the clients that connect to the listener. They get a thread of their own, so
    * that their requests never delay the connections between nodes.
    *
-   * @param services its argument runs a task on that thread
+   * @param services creates the request handler, given an executor for that thread
    */
   public void serveClients(
       PortListener listener, Function<Executor, ClientRequestHandler> services) {

@@ -83,7 +83,10 @@ public final class DataChannels implements Extension {
 
   private final Map<Address, NodeConnection> open = new ConcurrentHashMap<>();
 
-  /** The brokers that were asked. Its lock keeps each route's connection equal to the open one. */
+  /**
+   * The route to each node that this node has contacted. Locking this map keeps each route's
+   * connection consistent with the map of open connections.
+   */
   private final Map<Address, NodeRoute> routes = new ConcurrentHashMap<>();
 
   private final Map<String, Address> nodes = new ConcurrentHashMap<>();
@@ -223,7 +226,10 @@ public final class DataChannels implements Extension {
     return known != null ? known : newRoute(node);
   }
 
-  /** The other node may have connected first. */
+  /**
+   * Creates the route to a node, and gives it the connection that the node may already have opened
+   * from its side.
+   */
   private NodeRoute newRoute(Address node) {
     synchronized (routes) {
       NodeRoute route = routes.computeIfAbsent(node, it -> new NodeRoute(new NodeNetwork(it)));
@@ -250,7 +256,7 @@ public final class DataChannels implements Extension {
     }
   }
 
-  /** Does what the route to one node asks for. */
+  /** Performs the lookups, connection attempts and timers for the route to one node. */
   private final class NodeNetwork implements NodeRoute.Network {
     private final Address node;
 
@@ -263,7 +269,10 @@ public final class DataChannels implements Extension {
       return System.nanoTime();
     }
 
-    /** By a selection, which reaches any incarnation of the node: see {@code BrokerActorLookup}. */
+    /**
+     * Uses an actor selection, which, unlike an actor ref, still reaches the node after a restart
+     * (see {@code BrokerActorLookup}).
+     */
     @Override
     public void lookUp(NodeRoute route) {
       ForeignStages.detachInline(
@@ -345,7 +354,10 @@ public final class DataChannels implements Extension {
     }
   }
 
-  /** A dropped reply leaves the connection open, because its actor may just have stopped. */
+  /**
+   * Delivers a reply if its actor has recently sent a request to this peer. Other replies are
+   * dropped without closing the connection, because they may merely be late.
+   */
   private void deliver(Address peer, ActorRef<Object> to, Data reply) {
     if (askers.contains(to, peer) || parkedFollowers.contains(to, peer)) {
       to.tell(reply);

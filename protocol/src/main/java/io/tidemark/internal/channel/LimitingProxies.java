@@ -86,8 +86,8 @@ public final class LimitingProxies {
   }
 
   /**
-   * Opens a port for plain HTTP. Its callers never count as authenticated, so a new one can always
-   * replace an old one.
+   * Opens a proxy for plain HTTP. Its connections never count as authenticated, so at the
+   * connection limit a new one can always replace an old one.
    *
    * @param setting the name of the port's setting, for errors
    */

@@ -47,15 +47,18 @@ final class NodeConnection implements FramedConnection.Handler {
     this.replies = replies;
   }
 
-  /** A request names only its partition. Returns false when it must be sent another way. */
+  /**
+   * Sends a request, which needs no recipient because the peer routes it by partition. Returns
+   * false if the request does not fit into a frame.
+   */
   boolean ask(Ask request) {
     return send(null, request);
   }
 
   /**
-   * Returns false when the message must be sent another way.
+   * Sends a message. Returns false if it does not fit into a frame, and must be sent another way.
    *
-   * @param to null for a request
+   * @param to the recipient of a reply, or null for a request
    */
   boolean send(ActorRef<?> to, Data message) {
     FrameFormat.Frame frame;

@@ -30,24 +30,32 @@ final class NodeRoute {
    */
   static final long REF_NANOS = 1_000_000_000;
 
-  /** By then, the sender of a waiting request has repeated it or given up. */
+  /**
+   * How long a request stays queued before it is dropped. By then, its sender has retried or given
+   * up.
+   */
   static final long HOLD_NANOS = 10_000_000_000L;
 
   private static final long CONNECT_NANOS = 1_000_000_000;
   private static final long AWAIT_CONNECTION_NANOS = 400_000_000;
 
-  /** The objects of a waiting request take this much memory, however small it is. */
+  /** The memory that is charged for each queued request in addition to its payload. */
   private static final int REQUEST_BYTES = 512;
 
-  /** The surroundings of a route. No method blocks, or calls the route before it returns. */
+  /**
+   * Provides a route's clock, timer and I/O. No method may block, or call the route before it
+   * returns.
+   */
   interface Network {
     /** Monotonic time in nanoseconds. */
     long now();
 
-    /** The answer goes to {@link NodeRoute#located}. */
+    /**
+     * Asks the node for its receiver and data port, and reports them to {@link NodeRoute#located}.
+     */
     void lookUp(NodeRoute route);
 
-    /** An open connection goes to {@link NodeRoute#connected}. */
+    /** Starts to connect to the data port, and reports success to {@link NodeRoute#connected}. */
     void connect(int port);
 
     /** Calls {@link NodeRoute#timePassed} once, after {@link NodeRoute#LOOKUP_NANOS}. */
@@ -131,8 +139,9 @@ final class NodeRoute {
     long now = network.now();
     if (found.dataPort() > 0 && connection == null && now - connectAt >= 0) {
       connectAt = now + CONNECT_NANOS;
-      // The queue of the actor system's transport is too short for thousands of waiting requests.
-      // They wait only once, because the port may be unreachable.
+      // Let the queued requests wait for the connection, because thousands of them would overflow
+      // the remoting queue. Wait only if the receiver is newly found, because the data port may be
+      // unreachable.
       awaitsConnection = !found.replicas().equals(replicas);
       network.connect(found.dataPort());
       remind();
@@ -149,7 +158,7 @@ final class NodeRoute {
     connection = open;
   }
 
-  /** The node's process may have ended, so its ref is looked up again. */
+  /** Forgets the connection and also the receiver's ref, because the node may have restarted. */
   synchronized void disconnected() {
     connection = null;
     replicas = null;

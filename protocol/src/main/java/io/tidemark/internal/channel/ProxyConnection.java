@@ -26,7 +26,9 @@ final class ProxyConnection implements FramedConnection.Unframed {
   private static final long MAX_BLOCKED_NANOS = 20_000_000_000L;
 
   /**
-   * @param tls returns null for none
+   * The local server behind the proxy.
+   *
+   * @param tls supplies the TLS session for a connection to the server, or null for plain TCP
    */
   record Server(InetSocketAddress address, Supplier<TlsSession> tls, SelectorLoop loop) {}
 

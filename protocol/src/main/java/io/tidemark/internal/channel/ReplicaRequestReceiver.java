@@ -11,7 +11,10 @@ import java.util.function.Consumer;
  * such connection is open.
  */
 final class ReplicaRequestReceiver {
-  /** The settings name its path as a destination of large messages. */
+  /**
+   * The actor's name, which must match the path that the configuration lists as a destination of
+   * large messages.
+   */
   static final String NAME = "tidemark-replicas";
 
   private ReplicaRequestReceiver() {}

@@ -22,7 +22,8 @@ final class ReplyFilter {
   private volatile Set<Asked> previous = Set.of();
 
   /**
-   * @param period longer than a replica takes to answer. An asker is kept for one to two periods
+   * @param period must exceed the time that a replica takes to answer. A requester is remembered
+   *     for one to two periods
    */
   ReplyFilter(Duration period) {
     this.periodNanos = period.toNanos();
@@ -37,7 +38,10 @@ final class ReplyFilter {
     return current.contains(asked) || previous.contains(asked);
   }
 
-  /** Forgets old askers for as long as the loop runs. */
+  /**
+   * Forgets the requesters that were inactive for a whole period, and repeats this periodically on
+   * the loop.
+   */
   void expireOn(SelectorLoop loop) {
     previous = current;
     current = ConcurrentHashMap.newKeySet();

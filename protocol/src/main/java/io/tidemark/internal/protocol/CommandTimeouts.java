@@ -41,7 +41,10 @@ public record CommandTimeouts(int ageMs, ByteBuffer codes) {
     return new CommandTimeouts((int) Math.min(Integer.MAX_VALUE, ageMs + nanos / MS), codes);
   }
 
-  /** Returns whether a command's time is over, so many nanoseconds after its arrival. */
+  /**
+   * Returns whether the command at this index has timed out, given the nanoseconds since the
+   * request arrived.
+   */
   public boolean isOver(int index, long nanos) {
     int code =
         index < codes.remaining()

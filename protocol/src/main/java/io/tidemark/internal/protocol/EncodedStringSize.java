@@ -7,12 +7,12 @@ import java.util.List;
 public final class EncodedStringSize {
   private EncodedStringSize() {}
 
-  /** Without its length. */
+  /** Returns the string's size in bytes, without a length prefix. */
   public static int of(String text) {
     return text.getBytes(StandardCharsets.UTF_8).length;
   }
 
-  /** With their lengths. */
+  /** Returns the strings' total size in bytes, including a 4-byte length prefix for each. */
   public static int of(List<String> texts) {
     return texts.stream().mapToInt(it -> 4 + of(it)).sum();
   }

@@ -14,7 +14,7 @@ public final class LengthPrefixedList {
 
   private LengthPrefixedList() {}
 
-  /** The size of a part with its length. */
+  /** Returns the size of a part, including its length prefix. */
   public static int bytesOf(ByteBuffer part) {
     return Integer.BYTES + part.remaining();
   }
@@ -69,7 +69,10 @@ public final class LengthPrefixedList {
     return count;
   }
 
-  /** The first parts that fit together; at least one, if there is any. */
+  /**
+   * Returns the leading parts that fit into {@code maxBytes}. The first part is included even if it
+   * is larger.
+   */
   public static List<ByteBuffer> fitting(List<ByteBuffer> parts, int maxBytes) {
     long bytes = 0;
     for (int i = 0; i < parts.size(); i++) {
@@ -81,7 +84,7 @@ public final class LengthPrefixedList {
     return parts;
   }
 
-  /** A copy that keeps no larger buffer in memory. */
+  /** Copies a part, so that holding it does not keep the whole joined buffer in memory. */
   public static ByteBuffer copyOf(ByteBuffer part) {
     return ByteBuffer.allocate(part.remaining()).put(0, part, part.position(), part.remaining());
   }

@@ -66,7 +66,7 @@ public record NodeIdentity(
     }
   }
 
-  /** A client that has met no cluster yet. */
+  /** The identity of a client that has not connected to any cluster yet. */
   public static final NodeIdentity UNKNOWN =
       new NodeIdentity(null, 0, null, -1, null, "", List.of(), 0);
 
@@ -82,7 +82,7 @@ public record NodeIdentity(
     voters = List.copyOf(voters);
   }
 
-  /** Of a sender without a registration. */
+  /** Creates the identity of a sender that has no registration with the controller. */
   public NodeIdentity(
       UUID cluster,
       long generation,
@@ -108,7 +108,9 @@ public record NodeIdentity(
     return !address.isEmpty();
   }
 
-  /** What a client learns of this node, and then presents itself. */
+  /**
+   * Returns only the fields that identify the cluster. A client adopts them as its own identity.
+   */
   public NodeIdentity forClient() {
     return new NodeIdentity(cluster, generation, restoredFrom, -1, null, "", List.of(), 0);
   }
@@ -117,14 +119,17 @@ public record NodeIdentity(
     return Objects.equals(cluster, other.cluster) && generation == other.generation;
   }
 
-  /** Whether this is the known cluster, also after a forced recovery or a restore. */
+  /**
+   * Returns whether this identity belongs to the known cluster, or to its successor after a forced
+   * recovery or a restore. Any cluster qualifies if none is known yet.
+   */
   public boolean continues(NodeIdentity known) {
     return known.cluster == null
         || (restoredFrom != null && restoredFrom.succeeds(known))
         || (known.cluster.equals(cluster) && generation >= known.generation);
   }
 
-  /** For log lines. */
+  /** Describes the cluster ID and generation for log lines and errors. */
   public String history() {
     return "cluster " + cluster + (generation > 0 ? " in generation " + generation : "");
   }

@@ -14,7 +14,7 @@ import java.util.UUID;
  * @param bits a hash of the node's address
  */
 public record NodeTag(long bits) {
-  /** The length of the first half in the text of a UUID. */
+  /** The number of characters that the tag occupies at the start of a UUID's string form. */
   private static final int TEXT_LENGTH = 18;
 
   /**
@@ -32,7 +32,7 @@ public record NodeTag(long bits) {
     return new UUID(bits, random.getLeastSignificantBits());
   }
 
-  /** Whether the ID is the text of a result of {@link #mark}. */
+  /** Returns whether the member ID starts with this tag, as the UUIDs from {@link #mark} do. */
   public boolean isTagOf(String memberId) {
     return memberId.regionMatches(0, new UUID(bits, 0).toString(), 0, TEXT_LENGTH);
   }

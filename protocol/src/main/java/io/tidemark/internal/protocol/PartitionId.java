@@ -20,7 +20,10 @@ public record PartitionId(UUID topicId, int partition) implements Comparable<Par
   /** The log of the controller quorum. */
   public static final PartitionId METADATA = new PartitionId(new UUID(0, 1), 0);
 
-  /** Hash maps need an order, or they take quadratic time for ids that a client lets collide. */
+  /**
+   * Orders by topic ID and then partition. Without an order, hash maps would take quadratic time if
+   * a hostile client sent IDs with colliding hash codes.
+   */
   @Override
   public int compareTo(PartitionId other) {
     int byTopic = topicId.compareTo(other.topicId);

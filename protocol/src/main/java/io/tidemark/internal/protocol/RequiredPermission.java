@@ -15,7 +15,7 @@ public record RequiredPermission(Operation operation, Resource resource, String 
 
   private static final int MAX_SHOWN_LENGTH = 250;
 
-  /** Requests between nodes. */
+  /** The permission for requests between nodes. */
   public static final RequiredPermission CLUSTER_ACTION = cluster(Operation.CLUSTER_ACTION);
 
   /** The error code when the caller is not authorized. */
@@ -44,7 +44,6 @@ public record RequiredPermission(Operation operation, Resource resource, String 
     return new RequiredPermission(operation, Resource.CLUSTER, "");
   }
 
-  /** A text for messages. */
   @Override
   public String toString() {
     // Truncate the name, because a response may repeat this text for every entry of a request.

@@ -21,7 +21,7 @@ public final class TopicName {
    */
   public static final Set<String> INTERNAL = Set.of(GROUPS, TRANSACTIONS);
 
-  /** Each type of machine has a topic, whose name is this and the type's name. */
+  /** The prefix of the topic of each state machine type. The type's name follows it. */
   public static final String MACHINES = "__machines.";
 
   public static final String LOCKS = MACHINES + "locks";

@@ -25,7 +25,7 @@ public record TransactionalProducer(
     }
   }
 
-  /** The operation to authorize for each of its writes. */
+  /** Returns the permission on the transactional ID that each of the producer's writes requires. */
   public RequiredPermission access() {
     return RequiredPermission.transactionalId(Operation.WRITE, transactionalId);
   }

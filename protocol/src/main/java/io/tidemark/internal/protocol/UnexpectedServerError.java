@@ -12,7 +12,10 @@ public final class UnexpectedServerError {
 
   private UnexpectedServerError() {}
 
-  /** Without the exception's message, which may show the data of others. */
+  /**
+   * Returns the error text for the client. It omits the exception's message, which could reveal
+   * other clients' data.
+   */
   public static String reasonOf(RuntimeException cause) {
     return "the node failed to decide this request (%s). Please report this bug of Tidemark, with the node's log"
         .formatted(cause.getClass().getSimpleName());

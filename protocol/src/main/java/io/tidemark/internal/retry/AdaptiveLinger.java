@@ -24,7 +24,10 @@ final class AdaptiveLinger {
   private int answered;
   private long answeredAt;
 
-  /** Calls that did not wait for the last replies. */
+  /**
+   * The requests that were already waiting when the last replies arrived, and so were not caused by
+   * those replies.
+   */
   private int independentCalls;
 
   private long lingerUntil = RetryState.NEVER;
@@ -41,7 +44,10 @@ final class AdaptiveLinger {
     answeredAt = now;
   }
 
-  /** Call it while calls wait, and no round is under way. */
+  /**
+   * Returns when the next round should start. Call this method only while requests are waiting and
+   * no round is in flight.
+   */
   long dueAt(int waiting, long patienceNanos, long now) {
     if (!expectsCalls() || waiting >= Math.min(ENOUGH_CALLS, answered + independentCalls)) {
       return now;
@@ -65,7 +71,8 @@ final class AdaptiveLinger {
       missPenalty = Math.min(MAX_MISS_PENALTY, missPenalty + 2);
       roundsToSkip = (1 << missPenalty / 2) - 2;
     } else if (expectsCalls() && haveReturned && independentCalls == 0) {
-      // Random arrivals reach the number too, but they also arrive during a round.
+      // Count a success only if no request arrived during the previous round. Otherwise random
+      // arrivals, rather than returning callers, may have filled this one.
       missPenalty = Math.max(0, missPenalty - 1);
     } else {
       roundsToSkip = Math.max(0, roundsToSkip - 1);

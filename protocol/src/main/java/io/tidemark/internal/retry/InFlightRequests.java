@@ -15,7 +15,7 @@ import java.util.function.Consumer;
  */
 public final class InFlightRequests<T> {
   /**
-   * @param value what the owner needs to repeat and to answer the call
+   * @param value what the owner needs in order to retry the request and to report its result
    */
   public record Entry<T>(long id, T value, RetryState state, long deadline) {}
 
@@ -28,7 +28,10 @@ public final class InFlightRequests<T> {
     this.capacity = capacity;
   }
 
-  /** The call is not repeated until its state says when. The table must not be full. */
+  /**
+   * Adds a request, which is not retried until the owner sets a retry time in its state. Throws if
+   * the capacity is reached.
+   */
   public Entry<T> add(T value, long deadline) {
     if (size() >= capacity) {
       throw new IllegalStateException(capacity + " requests are already in flight");
@@ -39,17 +42,20 @@ public final class InFlightRequests<T> {
     return call;
   }
 
-  /** Null when the call has ended. */
+  /** Returns the request with this ID, or null if it has already completed. */
   public Entry<T> get(long id) {
     return calls.get(id);
   }
 
-  /** Ends the call. Null when it has ended before. */
+  /** Removes and returns the request with this ID, or returns null if it has already completed. */
   public Entry<T> remove(long id) {
     return calls.remove(id);
   }
 
-  /** Ends the calls whose time is up, and passes on those to repeat. */
+  /**
+   * Removes the requests that have timed out and passes them to {@code expired}. Requests that are
+   * due for a retry are passed to {@code repeat}.
+   */
   public void timePassed(long now, Consumer<Entry<T>> repeat, Consumer<T> expired) {
     forEach(
         call -> {
@@ -61,7 +67,10 @@ public final class InFlightRequests<T> {
         });
   }
 
-  /** The action may add and remove calls. It gets neither of these. */
+  /**
+   * Runs an action for each request. The action may add and remove requests, which this iteration
+   * then skips.
+   */
   public void forEach(Consumer<Entry<T>> action) {
     for (Entry<T> call : List.copyOf(calls.values())) {
       if (calls.containsKey(call.id())) {

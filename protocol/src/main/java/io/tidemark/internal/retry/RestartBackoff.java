@@ -13,7 +13,10 @@ public final class RestartBackoff {
   private final Backoff pauses = new Backoff(Duration.ofSeconds(1).toNanos(), LAST_NANOS);
   private long restartedAt;
 
-  /** Empty if restarts do not help. The count begins again after a minute without a failure. */
+  /**
+   * Returns the pause before the next restart, or empty if the parent should give up. The backoff
+   * is reset once the child has run for a minute without a failure.
+   */
   public Optional<Duration> pauseAfterFailure(long nowNanos) {
     if (nowNanos - restartedAt > LAST_NANOS) {
       pauses.reset();

@@ -29,7 +29,7 @@ public final class RetryState {
     return id;
   }
 
-  /** Moves the next attempt. An open question stays open. */
+  /** Sets the time of the next attempt. An open request stays open and keeps its ID. */
   public void retryAt(long time) {
     dueAt = time;
   }

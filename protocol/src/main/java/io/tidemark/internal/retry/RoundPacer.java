@@ -25,7 +25,7 @@ public final class RoundPacer {
   private final RoundTripEstimator roundTrips = new RoundTripEstimator();
   private final AdaptiveLinger linger;
 
-  /** The starts of the rounds under way, oldest first. */
+  /** The start times of the rounds in flight, oldest first. */
   private final Deque<Long> starts = new ArrayDeque<>();
 
   private long dueAt = NEVER;
@@ -37,11 +37,11 @@ public final class RoundPacer {
   }
 
   /**
-   * Starts a round if it is due. Otherwise ask again after a call or an answer, and at {@link
-   * #nextDeadline}.
+   * Starts a round if one is due, and returns whether it did. If not, try again when a request or a
+   * response arrives, and at {@link #nextDeadline}.
    *
-   * @param calls how many wait
-   * @param hasFullSize whether their bytes fill a round
+   * @param calls the number of waiting requests
+   * @param hasFullSize whether the waiting requests have enough bytes to fill a round
    */
   public boolean tryStart(int calls, boolean hasFullSize, long now) {
     dueAt = dueAt(calls, hasFullSize || calls >= settings.fullCalls(), now);
@@ -78,7 +78,11 @@ public final class RoundPacer {
     return settings.farNanos() == 0 || (isFar() && 3 * roundTrips.least() >= roundTrips.usual());
   }
 
-  /** Spreads the rounds evenly. Time above the least is spent in queues, which two rounds fill. */
+  /**
+   * Returns the pause between overlapping rounds, which spreads them evenly over a round trip. Time
+   * above the minimum round trip is spent in queues, so the pause is at least half of that time:
+   * two rounds suffice to keep the receiver busy.
+   */
   private long gapNanos() {
     long even = roundTrips.usual() / settings.maxRounds();
     return Math.max(Math.max(MIN_GAP_NANOS, even), (roundTrips.usual() - roundTrips.least()) / 2);
@@ -90,10 +94,10 @@ public final class RoundPacer {
   }
 
   /**
-   * A round has succeeded. One that this pacer has not started is ignored.
+   * Records that a round has succeeded. A round that this pacer did not start is ignored.
    *
-   * @param replies how many callers get a reply, and may call again
-   * @param waiting how many other calls wait for the next round
+   * @param replies the number of callers that get a reply, and may send again
+   * @param waiting the number of other requests that wait for the next round
    */
   public void ended(long startedAt, int replies, int waiting, long now) {
     if (starts.remove(startedAt)) {
@@ -102,12 +106,18 @@ public final class RoundPacer {
     }
   }
 
-  /** The receiver has answered only a part of a round, so it is the limit. */
+  /**
+   * Records that the receiver has answered only part of a round, and is thus the bottleneck. For
+   * the next second, at most two rounds overlap.
+   */
   public void receiverIsBusy(long now) {
     busyUntil = now + BUSY_NANOS;
   }
 
-  /** A round has failed or was cancelled, so its time says nothing. */
+  /**
+   * Forgets a round that has failed or was cancelled, without counting its duration as a round
+   * trip.
+   */
   public void dropped(long startedAt) {
     starts.remove(startedAt);
   }
@@ -116,12 +126,18 @@ public final class RoundPacer {
     starts.clear();
   }
 
-  /** A message without work has gone the way of a round, and has returned. */
+  /**
+   * Records the round trip of a probe, a request without work that took the same path as a round.
+   * It affects only the minimum round-trip time.
+   */
   public void probed(long sentAt, long now) {
     roundTrips.roundTrip(Math.max(0, now - sentAt), now);
   }
 
-  /** When a round that was refused is due; {@link RetryState#NEVER} if only an answer helps. */
+  /**
+   * Returns when a postponed round is due, or {@link RetryState#NEVER} if no round is waiting for a
+   * time to pass.
+   */
   public long nextDeadline(long now) {
     return dueAt > now ? dueAt : NEVER;
   }

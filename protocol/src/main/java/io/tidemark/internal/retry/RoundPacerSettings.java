@@ -16,7 +16,10 @@ package io.tidemark.internal.retry;
 public record RoundPacerSettings(int maxRounds, int fullCalls, int fewestGathered, long farNanos) {
   public static final RoundPacerSettings DEFAULT = new RoundPacerSettings(32, 1_000, 8, 1_000_000);
 
-  /** For a client: the leader joins its requests, and one slow call must not hold up the others. */
+  /**
+   * Returns the settings for a client, whose rounds may overlap even on a fast network. The leader
+   * merges the requests anyway, and one slow command must not delay the others.
+   */
   public RoundPacerSettings alwaysOverlapping() {
     return new RoundPacerSettings(maxRounds, fullCalls, fewestGathered, 0);
   }

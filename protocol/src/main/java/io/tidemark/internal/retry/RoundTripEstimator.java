@@ -7,7 +7,8 @@ package io.tidemark.internal.retry;
  */
 final class RoundTripEstimator {
   /**
-   * The shortest time counts for one to two periods. A period has both this time and this count.
+   * The minimum is taken over the current and the previous period. A period ends once it has lasted
+   * this long and has enough samples.
    */
   private static final long PERIOD_NANOS = 5_000_000_000L;
 
@@ -19,7 +20,10 @@ final class RoundTripEstimator {
   private int samples;
   private long usual;
 
-  /** The usual time falls fast and rises slowly, so that an outage hardly counts. */
+  /**
+   * Records the duration of a round. The typical time falls fast and rises slowly, so that an
+   * outage hardly distorts it.
+   */
   void round(long nanos, long now) {
     roundTrip(nanos, now);
     if (usual == 0) {
@@ -41,12 +45,12 @@ final class RoundTripEstimator {
     least = Math.min(least, nanos);
   }
 
-  /** 0 before the first round. */
+  /** Returns the recent minimum round-trip time, or 0 before the first round. */
   long least() {
     return Math.min(usual, Math.min(least, leastBefore));
   }
 
-  /** 0 before the first round. */
+  /** Returns the typical round-trip time, or 0 before the first round. */
   long usual() {
     return usual;
   }

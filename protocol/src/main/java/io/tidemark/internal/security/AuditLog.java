@@ -36,7 +36,8 @@ final class AuditLog {
   private static final long HOUR_NANOS = 3_600_000_000_000L;
 
   /**
-   * A request that timed out or lost its leader may have had its effect, so it gets a line, too.
+   * The results that are logged. They include timeouts and lost leaderships, after which the
+   * request may still have taken effect.
    */
   private static final Set<ErrorCode> POSSIBLY_DONE =
       EnumSet.of(
@@ -50,7 +51,10 @@ final class AuditLog {
 
   private final RateLimitedLogger denials = new RateLimitedLogger(LOG);
 
-  /** The last lines about tasks of the backup, whose callers repeat a request until it is done. */
+  /**
+   * The latest lines about backup tasks. Clients poll a task by repeating its request, which would
+   * otherwise be logged each time.
+   */
   private final Deque<String> tasks = new ArrayDeque<>();
 
   /** The number of ambiguous requests in this hour, by caller, resource and type of request. */

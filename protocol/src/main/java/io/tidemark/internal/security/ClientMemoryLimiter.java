@@ -19,11 +19,14 @@ import java.util.concurrent.atomic.AtomicLong;
  * limit, the principal that holds the most loses its largest connection.
  */
 public final class ClientMemoryLimiter {
-  /** A connection. */
+  /** A connection whose buffers count against the limit. */
   public interface Holder {
     String principal();
 
-    /** 0 when it is closed. */
+    /**
+     * Returns the memory of partly received requests and unsent responses, or 0 once the connection
+     * is closed.
+     */
     long bufferedBytes();
 
     void evict();
@@ -34,14 +37,15 @@ public final class ClientMemoryLimiter {
   private final Map<String, Long> requestBytesOf = new ConcurrentHashMap<>();
   private final AtomicLong requestBytes = new AtomicLong();
 
-  /** As last seen, without those that held nothing. */
+  /** The last known buffer size of each connection that has buffered bytes. */
   private final Map<Holder, Long> buffered = new HashMap<>();
 
   private long bufferedBytes;
 
   /**
-   * @param memory its limit is for buffers, and again for requests; a principal's may take half
-   * @param least the limit is never lower
+   * @param memory the account whose limit applies once to buffers and once to requests in progress.
+   *     One principal's requests may take half of that limit
+   * @param least a lower bound for the limit
    */
   public ClientMemoryLimiter(MemoryAccount memory, long least) {
     this.memory = memory;
@@ -62,7 +66,7 @@ public final class ClientMemoryLimiter {
     return requestBytes.get() < limit() && requestBytesOf.getOrDefault(principal, 0L) < limit() / 2;
   }
 
-  /** Counts the records of answers that are not complete yet. */
+  /** Accounts for the records that have been collected for responses that are not complete yet. */
   public void addGathered(long bytes) {
     memory.add(bytes);
   }

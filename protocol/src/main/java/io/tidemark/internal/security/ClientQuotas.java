@@ -29,7 +29,10 @@ public final class ClientQuotas {
   private final PrincipalQuota.Rates defaultRates;
   private final Map<String, PrincipalQuota> quotas = new ConcurrentHashMap<>();
 
-  /** By user and Kafka's name of the rate; the empty user is the default. */
+  /**
+   * The byte rates from the configuration, by user and by Kafka's name for the rate. The empty user
+   * name holds the defaults.
+   */
   private final Map<String, Map<String, Long>> configured = new HashMap<>();
 
   private final Map<String, Long> requests = new HashMap<>();
@@ -75,7 +78,7 @@ public final class ClientQuotas {
   }
 
   /**
-   * @param principal with {@code User:}
+   * @param principal the principal's name, including the prefix {@code User:}
    */
   public PrincipalQuota of(String principal) {
     PrincipalQuota known = quotas.get(principal);
@@ -89,7 +92,9 @@ public final class ClientQuotas {
   }
 
   /**
-   * @param rates all that were set at run time, by user and name; the empty user is the default
+   * Applies the rates that were set at run time.
+   *
+   * @param rates all such rates, by user and quota name. The empty user name holds the defaults
    */
   public synchronized void change(Map<String, Map<String, String>> rates) {
     if (!rates.equals(dynamicRates)) {

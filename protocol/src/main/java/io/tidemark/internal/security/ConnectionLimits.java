@@ -31,13 +31,16 @@ public final class ConnectionLimits<C> {
   /** The time that a connection has to authenticate. */
   public static final long GREETING_NANOS = 3_000_000_000L;
 
-  /** Each of them may hold the memory of a TLS handshake. */
+  /**
+   * Unauthenticated connections have their own limit, because each may hold the memory of a TLS
+   * handshake.
+   */
   static final int MAX_UNAUTHENTICATED = 128;
 
   /** Maximum numbers of connections on one port. */
   public record Maximum(int total, int perAddress) {
     /**
-     * @param path of the block with the settings
+     * @param path the configuration section that contains the two limits
      */
     public static Maximum from(Config config, String path) {
       SettingsReader read = new SettingsReader(config);
@@ -51,7 +54,7 @@ public final class ConnectionLimits<C> {
   private final Map<C, InetAddress> all = new HashMap<>();
   private final Map<InetAddress, Integer> counts = new HashMap<>();
 
-  /** The oldest first; no set is empty. */
+  /** The unauthenticated connections of each address, oldest first. Empty sets are removed. */
   private final Map<InetAddress, Set<C>> unauthenticated = new LinkedHashMap<>();
 
   private int unauthenticatedCount;
@@ -60,7 +63,10 @@ public final class ConnectionLimits<C> {
     this.maximum = maximum;
   }
 
-  /** Adds a connection, and returns the one to close for it. That can be the new one itself. */
+  /**
+   * Adds a connection. If that exceeds a limit, returns the connection that the caller must close,
+   * which can be the new one.
+   */
   public synchronized Optional<C> add(C connection, InetAddress address) {
     all.put(connection, address);
     unauthenticated.computeIfAbsent(address, it -> new LinkedHashSet<>()).add(connection);

@@ -76,12 +76,18 @@ record MachineAdminCommand(MachineOperation operation, String id, String key, St
     }
   }
 
-  /** An outbox's commands decide which events compaction keeps, and outboxes run only on nodes. */
+  /**
+   * Returns whether this command needs a node's permission. An outbox's commands do, because they
+   * decide which events compaction keeps, and outboxes run only on nodes.
+   */
   boolean isForNodesOnly() {
     return operation == MachineOperation.OUTBOX;
   }
 
-  /** The switch has no default, so a new operation does not compile without this decision. */
+  /**
+   * Returns whether the command is written to the audit log. The switch has no default, so that a
+   * new operation forces this decision.
+   */
   boolean isAudited() {
     return switch (operation) {
       case HANDLE, RETRY_TIMER, DISCARD_TIMER, DISCARD_MESSAGES, OPERATOR_COMMAND -> true;

@@ -12,11 +12,14 @@ public final class PrincipalQuota {
 
   private static final long SECOND = 1_000_000_000;
 
-  /** Each per second; 0 for no limit. */
+  /** The allowed amounts per second, where 0 means no limit. */
   record Rates(long bytesIn, long bytesOut, long requests) {}
 
   /**
-   * @param paidAt when all use is paid off; an idle client saves up to one second
+   * Tracks the usage against one rate.
+   *
+   * @param paidAt the time from which the usage so far is within the rate. An idle client earns
+   *     credit for at most one second
    */
   private record Meter(long rate, AtomicLong paidAt) {
     Meter(long rate, long now) {
@@ -44,7 +47,10 @@ public final class PrincipalQuota {
     this.requests = new Meter(rates.requests(), now);
   }
 
-  /** Open connections get the new rates, too. A debt from an old rate is dropped. */
+  /**
+   * Applies new byte rates, also to open connections. Changing a rate cancels any delay that the
+   * old rate has caused.
+   */
   void change(Rates rates, long now) {
     if (rates.bytesIn() != bytesIn.rate()) {
       bytesIn = new Meter(rates.bytesIn(), now);

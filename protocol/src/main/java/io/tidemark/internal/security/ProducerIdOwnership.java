@@ -25,7 +25,8 @@ public final class ProducerIdOwnership {
     if (caller.kind() != Caller.Kind.CLIENT) {
       return true;
     }
-    // The leader rejects a request with further batches.
+    // Checking the first batch is enough, because the leader rejects a request with further
+    // batches.
     long id = RecordBatch.producerIdIn(request.batches());
     return id < 0 || ProducerIds.principalOf(id) == caller.number();
   }
@@ -36,7 +37,10 @@ public final class ProducerIdOwnership {
         : response;
   }
 
-  /** Names the caller in a request for a transactional producer's ID, whatever it has claimed. */
+  /**
+   * Sets the authenticated principal in a request for a transactional producer's ID, overwriting
+   * whatever the client has claimed.
+   */
   @SuppressWarnings("unchecked") // The result has the type of the request.
   public static <A extends ReplicaResponse> ReplicaRequest<A> signed(
       Caller caller, ReplicaRequest<A> request) {

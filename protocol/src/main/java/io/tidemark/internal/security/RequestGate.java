@@ -122,7 +122,10 @@ public final class RequestGate {
     }
   }
 
-  /** The same for a request to the controller. */
+  /**
+   * Authorizes and counts a request to the controller, and lets {@code next} execute it if it is
+   * allowed.
+   */
   public void pass(
       Caller caller,
       ControllerRequest request,
@@ -139,7 +142,10 @@ public final class RequestGate {
         next);
   }
 
-  /** The same for a request to a group's coordinator. */
+  /**
+   * Authorizes and counts a request to a group coordinator, and lets {@code next} execute it if it
+   * is allowed.
+   */
   public void pass(
       Caller caller,
       GroupRequest request,
@@ -165,7 +171,10 @@ public final class RequestGate {
     pass(caller, decisive, request, response -> answer.accept(visibleTo(caller, response)), next);
   }
 
-  /** The binary formats of the data path cannot lack a field, so they need no such check. */
+  /**
+   * Rejects a request in which a required field is null, and returns whether it did. Requests with
+   * a fixed binary format, such as produce and fetch, cannot lack a field and need no such check.
+   */
   private <A extends Response> boolean refusesIncomplete(Request<A> request, Consumer<A> answer) {
     String missing = RequestNullCheck.firstIn(request);
     if (missing != null) {
@@ -229,7 +238,10 @@ public final class RequestGate {
         : response;
   }
 
-  /** For answers from the metadata, which pass no request on. */
+  /**
+   * Checks a permission without counting or auditing. Use it for requests that the broker answers
+   * from its own metadata.
+   */
   public boolean allows(Caller caller, RequiredPermission access) {
     RequiredPermission additional =
         caller.kind() == Caller.Kind.CLIENT ? ReservedResources.additionalPermission(access) : null;

@@ -32,7 +32,8 @@ public final class RequestNullCheck {
       return name;
     }
     if (value instanceof Map<?, ?> map) {
-      // A setting without a value gets a better error from the controller.
+      // Check only the keys, because the controller has a better error for a setting without a
+      // value.
       return find(map.keySet(), name);
     }
     String missing = null;

@@ -33,7 +33,9 @@ public record SecuritySettings(
   private static final String PATH = "tidemark.security.";
   private static final String ARTERY = "akka.remote.artery.";
 
-  /** An eavesdropper can try secrets without asking a node, so short ones protect nothing. */
+  /**
+   * Short secrets are refused, because an eavesdropper on a handshake can guess the secret offline.
+   */
   private static final int MIN_SECRET_LENGTH = 16;
 
   private static final Pattern LOGIN =
@@ -139,7 +141,10 @@ public record SecuritySettings(
         "a loopback address, because everybody who reaches this node could read and write all data. For another address, use TLS (docs/how-to/security.md), or set tidemark.security.insecure = on (--insecure on the command line)");
   }
 
-  /** Akka's default, {@code <getHostAddress>}, is not: it depends on the machine. */
+  /**
+   * Returns whether the host is a loopback address. Placeholders such as Akka's default, {@code
+   * <getHostAddress>}, do not count, because their value depends on the host.
+   */
   private static boolean isLoopback(String host) {
     try {
       return !host.startsWith("<") && InetAddress.getByName(host).isLoopbackAddress();
@@ -148,7 +153,7 @@ public record SecuritySettings(
     }
   }
 
-  /** Without secrets. */
+  /** Omits the secrets. */
   @Override
   public String toString() {
     return "TLS %s, authorization %s, users %s".formatted(tls, authorization, users.keySet());

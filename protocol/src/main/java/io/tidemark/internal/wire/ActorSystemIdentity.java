@@ -33,7 +33,10 @@ public final class ActorSystemIdentity implements Extension, IdentityCheck {
     return Id.INSTANCE.apply(system);
   }
 
-  /** Lets a system without a node choose its cluster again. */
+  /**
+   * Forgets the cluster that earlier clients were bound to, so that an actor system without a node
+   * can connect to another cluster.
+   */
   public void newClient() {
     client = new ClientClusterCheck().checking(() -> true);
   }

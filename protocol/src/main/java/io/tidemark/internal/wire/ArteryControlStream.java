@@ -39,7 +39,8 @@ public final class ArteryControlStream {
   }
 
   /**
-   * The selection is empty and starts at the ref, so that no later incarnation gets the message.
+   * Sends to a specific actor. The message is wrapped in an empty selection that starts at the ref,
+   * so that it cannot reach a later actor with the same path.
    */
   public <T extends ControlMessage> void tell(ActorRef<T> to, T message) {
     if (isReachablePeer(to.path().address())) {
@@ -56,7 +57,8 @@ public final class ArteryControlStream {
       return false;
     }
     Cluster cluster = Cluster.get(system);
-    // Only this link counts. The gossip also reports broken links between other nodes.
+    // Prefer the local failure detector, because gossip also marks a node as unreachable when only
+    // its link to a third node is broken.
     if (cluster.failureDetector().isMonitoring(node)) {
       return cluster.failureDetector().isAvailable(node);
     }

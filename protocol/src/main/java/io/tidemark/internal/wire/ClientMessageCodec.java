@@ -35,7 +35,7 @@ import java.util.function.Predicate;
  * request, so no actor refs are sent, and a message's {@code replyTo} is null after decoding.
  */
 public final class ClientMessageCodec {
-  /** For the messages of the data path. */
+  /** Omits the actor refs from requests to replicas, and decodes them as null. */
   public static final DataMessageCodec.Refs NO_REFS =
       new DataMessageCodec.Refs() {
         @Override
@@ -50,9 +50,10 @@ public final class ClientMessageCodec {
   /**
    * One type of request to a broker, which is encoded as CBOR.
    *
-   * @param code the kind of the frames of request and answer; below the letters of the data path
-   * @param <Q> the request
-   * @param <A> its answer
+   * @param code the frame type of both the request and its response. It must be lower than the
+   *     letters that identify requests to replicas
+   * @param <Q> the type of the request
+   * @param <A> the type of the response
    */
   public record Kind<Q extends BrokerMessage, A>(
       int code, Class<Q> request, Class<A> answer, Function<Q, ActorRef<A>> replyTo) {
@@ -74,7 +75,8 @@ public final class ClientMessageCodec {
 
   private static final ObjectMapper MAPPER =
       CBORMapper.builder(CborTagCheck.factory())
-          // A shortened text in an error may end with half a surrogate pair.
+          // A truncated error text may end with half a surrogate pair, which must not fail the
+          // encoding.
           .enable(CBORGenerator.Feature.LENIENT_UTF_ENCODING)
           .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .addMixIn(ActorRef.class, NoRef.class)
@@ -89,7 +91,9 @@ public final class ClientMessageCodec {
 
   private ClientMessageCodec() {}
 
-  /** Returns whether a frame of this kind has a message of the data path. */
+  /**
+   * Returns whether a frame of this type carries a request to a replica, or the response to one.
+   */
   public static boolean isData(byte code) {
     return code >= 'A';
   }
@@ -115,7 +119,10 @@ public final class ClientMessageCodec {
         .orElseThrow(() -> new IllegalArgumentException("the client port has no request " + name));
   }
 
-  /** The answer of a broker that refuses the message; empty if its answer can have no reason. */
+  /**
+   * Builds the response with which a broker would refuse the message. Returns empty if the
+   * message's response type cannot carry a reason.
+   */
   public static Optional<Object> refusalOf(Object message, ErrorCode error, String reason) {
     if (message instanceof ReplicaMessage.Ask ask) {
       return Optional.of(

@@ -40,7 +40,7 @@ import java.nio.ByteBuffer;
 public final class ControlSerializer extends SerializerWithStringManifest {
   private static final int IDENTIFIER = 7_216_003;
 
-  /** Announces an identity. No CBOR item begins with this byte. */
+  /** Marks a message that starts with the sender's identity. No CBOR item begins with this byte. */
   private static final byte IDENTITY = (byte) 0xff;
 
   private record Encoded(String manifest, byte[] bytes) {}
@@ -57,7 +57,8 @@ public final class ControlSerializer extends SerializerWithStringManifest {
         ControlMessageRegistry.of(system.settings().config(), system.dynamicAccess().classLoader());
     this.mapper =
         CBORMapper.builder()
-            // A shortened text in an error may end with half a surrogate pair.
+            // A truncated error text may end with half a surrogate pair, which must not fail the
+            // encoding.
             .enable(CBORGenerator.Feature.LENIENT_UTF_ENCODING)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .addModule(refs(ActorRefResolver.get(Adapter.toTyped(system))))

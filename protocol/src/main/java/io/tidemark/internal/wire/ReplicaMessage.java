@@ -30,7 +30,9 @@ public sealed interface ReplicaMessage {
   /** The answer to an {@link Ask}. */
   record Reply(long requestId, ReplicaResponse response) implements Data {}
 
-  /** Asks a node how requests reach its replicas. One answer serves all of them. */
+  /**
+   * Asks a node for the actor and the data port through which requests reach all of its replicas.
+   */
   @ControlMessage.Name("replica-locate")
   record Locate(ActorRef<Located> replyTo) implements ReplicaMessage, ControlMessage {}
 
@@ -92,7 +94,10 @@ public sealed interface ReplicaMessage {
     }
   }
 
-  /** Between members of the quorum. They check the sender themselves, as in KIP-595. */
+  /**
+   * A message between members of the controller quorum. The receiving member checks the sender's
+   * identity instead of the serializer, as in KIP-595.
+   */
   sealed interface FromQuorumMember extends ReplicaMessage, ControlMessage {
     NodeIdentity from();
   }
@@ -103,12 +108,15 @@ public sealed interface ReplicaMessage {
   @ControlMessage.Name("quorum-reply")
   record QuorumReply(NodeIdentity from, Reply reply) implements FromQuorumMember {}
 
-  /** The answer to a request that the quorum does not get, because its sender is out of date. */
+  /**
+   * Refuses a request before it reaches the quorum's logic, because the request's sender is out of
+   * date.
+   */
   @ControlMessage.Name("outdated")
   record Outdated(NodeIdentity from, QuorumMessage.Expectation expected)
       implements FromQuorumMember {}
 
-  /** The answer to a request from another cluster, or from a copy. */
+  /** Refuses a request from another cluster, or from a node with a cloned data directory. */
   @ControlMessage.Name("rejected")
   record Rejected(NodeIdentity from, String reason) implements FromQuorumMember {}
 

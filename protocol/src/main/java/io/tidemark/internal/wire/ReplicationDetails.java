@@ -27,6 +27,9 @@ public record ReplicationDetails(
    */
   public record Follower(int brokerId, long endOffset, long lagMs) {}
 
-  /** A truncation in words. It has an age instead of a time, because the nodes' clocks differ. */
+  /**
+   * Describes a log truncation for the dashboard. It has an age instead of a timestamp, because the
+   * nodes' clocks differ.
+   */
   public record Truncation(long ageMs, String description) {}
 }

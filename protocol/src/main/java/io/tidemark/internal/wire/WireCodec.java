@@ -122,7 +122,10 @@ record WireCodec<T>(
     return new WireCodec<>((byte) kind, type, writer, reader, null, null);
   }
 
-  /** For messages that are rare compared with batches. They have no fields, only a tail. */
+  /**
+   * Creates a codec that sends the whole message as a CBOR payload, without binary fields. It suits
+   * messages that are rare compared with record batches.
+   */
   private static <T> WireCodec<T> cbor(char kind, Class<T> type) {
     return of(kind, type, (out, body) -> {}, in -> null)
         .with(

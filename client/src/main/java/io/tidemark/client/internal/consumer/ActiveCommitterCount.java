@@ -16,7 +16,10 @@ public final class ActiveCommitterCount {
     haveEnded = running == 0;
   }
 
-  /** False if there never was one, since the application may commit by itself. */
+  /**
+   * Returns whether all committing stages have stopped. The result is false if no stage ever ran,
+   * because the application may be committing offsets directly.
+   */
   public synchronized boolean haveEnded() {
     return haveEnded;
   }

@@ -44,13 +44,19 @@ public final class FetchMemoryLimiter {
   public final class Share {
     private record Answer(long lastOffset, int bytes) {}
 
-    /** In log order; guarded by this. */
+    /**
+     * The fetch responses that are not fully emitted yet, in log order. Guarded by this object's
+     * lock.
+     */
     private final Deque<Answer> waiting = new ArrayDeque<>();
 
     private CompletableFuture<Done> emptied = CompletableFuture.completedFuture(Done.getInstance());
     private boolean closed;
 
-    /** The last offset of the oldest answer. Lower offsets need no lock. */
+    /**
+     * The last offset of the oldest buffered response. Emitting a lower offset frees no memory, and
+     * so needs no lock.
+     */
     private volatile long oldestEnd = Long.MAX_VALUE;
 
     /**

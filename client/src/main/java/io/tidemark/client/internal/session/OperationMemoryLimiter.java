@@ -22,13 +22,19 @@ final class OperationMemoryLimiter {
   /** A client may always use this much, so that one state machine type cannot starve the others. */
   private static final long MIN_BYTES = 1 << 20;
 
-  /** What a call counts besides its body. */
+  /** The memory that is charged for each operation in addition to its body. */
   private static final int CALL_BYTES = 256;
 
-  /** A queue may hold this many times what is still free. */
+  /**
+   * One queue may use at most this multiple of the memory that is still free, which leaves room for
+   * the other queues.
+   */
   private static final int TIMES_FREE = 8;
 
-  /** Further partitions share their counts. */
+  /**
+   * One queue for commands and one for queries, for each of 64 partitions. Further partitions share
+   * these queues.
+   */
   private static final int QUEUES = 128;
 
   private static final int NO_QUEUE = -1;
@@ -52,9 +58,10 @@ final class OperationMemoryLimiter {
   }
 
   /**
-   * While few calls wait, they save the cost of finding their queue.
+   * Returns the queue to charge for an operation. While little memory is in use, no queue is
+   * charged, which saves computing the partition.
    *
-   * @param partitions 0 while unknown
+   * @param partitions the topic's number of partitions, or 0 while it is unknown
    */
   int queueOf(SessionOperation call, int partitions) {
     if (bytes.get() < MIN_BYTES) {
@@ -64,7 +71,10 @@ final class OperationMemoryLimiter {
     return Math.floorMod(2 * partition + (call.kind() == Kind.COMMANDS ? 0 : 1), QUEUES);
   }
 
-  /** Returns null if the call may wait. A running watch always may: it has only one call. */
+  /**
+   * Returns why there is no memory for the operation, or null if it is accepted. The next poll of
+   * an established watch is always accepted, because a watch has only one request at a time.
+   */
   String refusal(SessionOperation call, int queue) {
     if (queue == NO_QUEUE || (call.kind() == Kind.WATCH && call.position() > 0)) {
       return null;
@@ -88,7 +98,10 @@ final class OperationMemoryLimiter {
     return bytes.get() == 0;
   }
 
-  /** Once for a batch, because the account has a lock. */
+  /**
+   * Reports the usage to the node's memory budget. This is done once per batch instead of per
+   * operation, because it takes a lock.
+   */
   void updateAccount() {
     memory.set(bytes.get());
   }

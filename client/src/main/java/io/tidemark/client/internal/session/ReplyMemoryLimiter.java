@@ -19,7 +19,10 @@ final class ReplyMemoryLimiter {
   static final String REASON =
       "there is no memory for its reply, because the callbacks of earlier requests block";
 
-  /** A second. It counts ticks, so that a pause of the JVM does not look like a block. */
+  /**
+   * How long sending stays paused without progress: one second. It is counted in ticks, so that a
+   * JVM pause is not mistaken for a blocked callback.
+   */
   static final int PATIENT_TICKS = 50;
 
   /**
@@ -37,7 +40,10 @@ final class ReplyMemoryLimiter {
     this.memory = memory;
   }
 
-  /** It leaves half of the pool for loads and recoveries. */
+  /**
+   * Returns whether the replies have used up their memory. As much again must stay free in the
+   * pool, for loading state and recovering entities.
+   */
   private boolean isFull() {
     return memory.bytes() >= MIN_BYTES && !memory.hasRoom(memory.bytes());
   }
@@ -67,7 +73,10 @@ final class ReplyMemoryLimiter {
     }
   }
 
-  /** Call it every 20 ms while a callback may wait for a call. */
+  /**
+   * Counts time without progress. Call this method every 20 ms while requests that callbacks have
+   * made are pending.
+   */
   void tick() {
     if (pausesCalls()) {
       ticksWithoutProgress.incrementAndGet();

@@ -53,7 +53,10 @@ import java.util.function.IntUnaryOperator;
  * have not run yet.
  */
 public final class SessionClient {
-  /** A flood of calls must not keep the actor from its replies. */
+  /**
+   * The most operations that the actor takes from the queue per message, so that a flood of them
+   * cannot keep it from handling replies.
+   */
   private static final int MAX_SUBMITTED = 4_096;
 
   private static final Duration TICK = Duration.ofMillis(20);
@@ -72,7 +75,10 @@ public final class SessionClient {
   private final OperationMemoryLimiter waiting;
   private final ReplyMemoryLimiter replies;
 
-  /** Unanswered calls from the application's pool. A blocked callback may wait for one of them. */
+  /**
+   * The number of unanswered operations that were submitted from the callback pool. A blocked
+   * callback may be waiting for one of them.
+   */
   private final AtomicInteger nested = new AtomicInteger();
 
   private final CallbackBatcher results;
@@ -108,7 +114,10 @@ public final class SessionClient {
             isJournal ? Props.empty() : DispatcherSelector.fromConfig("tidemark.dispatcher"));
   }
 
-  /** Starts a call. The commands of one thread to one partition run in the order of these calls. */
+  /**
+   * Submits a command or query. The commands that one thread submits to one partition run in that
+   * order.
+   */
   public void call(SessionOperation call) {
     int waitsIn = waiting.queueOf(call, positions.length());
     String refusal = waiting.refusal(call, waitsIn);
@@ -137,7 +146,10 @@ public final class SessionClient {
     }
   }
 
-  /** This client has seen all records of the partition below this offset. */
+  /**
+   * Returns the offset below which the replies to this client have reflected all records of the
+   * partition, or 0 if there was no reply yet.
+   */
   public long position(IntUnaryOperator partitionOf) {
     AtomicLongArray known = positions;
     return known.length() == 0 ? 0 : known.get(partitionOf.applyAsInt(known.length()));
@@ -156,7 +168,10 @@ public final class SessionClient {
     results.deliver();
   }
 
-  /** A call counts until its callback begins, which bounds the results that wait. */
+  /**
+   * Keeps an operation's memory reserved until its callback starts, which also bounds the number of
+   * undelivered results.
+   */
   private final class MemoryTrackingCallback implements SessionOperation.Callback, Runnable {
     private final SessionOperation.Callback callback;
     private final int size;
@@ -189,7 +204,8 @@ public final class SessionClient {
       }
       countNested(-1);
       replies.add(reply.remaining());
-      // A view would keep the dropped replies of its response.
+      // While replies are being dropped, copy this one. A view would keep the whole response in
+      // memory, including the dropped replies.
       this.reply = isDropping ? LengthPrefixedList.copyOf(reply) : reply;
       this.position = position;
       results.add(this, callback.delivery(), caller);
@@ -229,7 +245,7 @@ public final class SessionClient {
     private final long origin = System.nanoTime();
     private Map<Integer, String> brokers = Map.of();
 
-    /** Null while no tick is scheduled. */
+    /** The delay of the scheduled tick, or null if none is scheduled. */
     private Duration tick;
 
     SessionActor(

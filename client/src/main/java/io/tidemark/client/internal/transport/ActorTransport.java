@@ -53,7 +53,8 @@ public final class ActorTransport implements BrokerTransport {
   public <T> CompletionStage<Object> ask(
       String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
     ActorSelection broker = brokers.at(address);
-    // First, because the broker may start between the two messages.
+    // Check for the broker before sending the request. In the other order, a broker that starts in
+    // between would look present although the request was lost.
     CompletableFuture<Object> absence = absence(broker, address, timeout);
     CompletionStage<Object> answer =
         ForeignStages.detachInline(

@@ -48,7 +48,7 @@ public final class ClientPortTransport implements BrokerTransport {
   private final List<String> bootstrap;
   private volatile boolean isClosed;
 
-  /** When a connection to each of the first addresses has last ended. */
+  /** When a connection to each bootstrap address last failed. */
   private final Map<String, Long> failedAt = new ConcurrentHashMap<>();
 
   public ClientPortTransport(ActorSystem<?> system, List<String> bootstrap) {
@@ -66,7 +66,10 @@ public final class ClientPortTransport implements BrokerTransport {
         .thenAccept(answer -> ClientMessageCodec.kindOf(message).reply(message, answer));
   }
 
-  /** Completes on another thread, because the application's code must not stop the connections. */
+  /**
+   * Completes the result on another thread, so that application callbacks cannot block the selector
+   * thread.
+   */
   @Override
   public <T> CompletionStage<Object> ask(
       String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
@@ -86,7 +89,10 @@ public final class ClientPortTransport implements BrokerTransport {
             answers);
   }
 
-  /** A lost connection answers at once, so that the retry need not wait for a timeout. */
+  /**
+   * Sends a request to a replica. A lost connection causes an immediate error response (except with
+   * acks=0), so that the retry need not wait for a timeout.
+   */
   @Override
   public void tellReplica(String address, ReplicaMessage.Ask ask) {
     boolean mayRetry = !(ask.request() instanceof ProduceRequest it && it.acks() == Acks.NONE);

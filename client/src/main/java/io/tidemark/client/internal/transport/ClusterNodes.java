@@ -48,7 +48,10 @@ public final class ClusterNodes {
   private final List<String> bootstrap;
   private final AtomicInteger next = new AtomicInteger();
 
-  /** In the future for a broker whose answer is not late yet. */
+  /**
+   * From when each broker counts as unresponsive, by address. The time lies in the future while a
+   * response is pending but not yet overdue.
+   */
   private final Map<String, Long> silentSince = new ConcurrentHashMap<>();
 
   private final LastSeenLeaderEpochs epochs = new LastSeenLeaderEpochs();
@@ -229,7 +232,10 @@ public final class ClusterNodes {
             "the client's actor system has terminated; use a client of a running actor system"));
   }
 
-  /** Returns whether a broker has recently answered that its new cluster restores itself. */
+  /**
+   * Returns whether a broker has recently reported that the cluster is being restored from a
+   * backup.
+   */
   public boolean isRestoring() {
     return restoringUntil - System.nanoTime() > 0;
   }

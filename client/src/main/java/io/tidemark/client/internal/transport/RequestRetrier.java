@@ -24,10 +24,16 @@ import java.util.function.Supplier;
 public final class RequestRetrier {
   private static final long PAUSE_MS = 50;
 
-  /** Longer than a broker takes for any answer. It bounds the number of open attempts. */
+  /**
+   * The longest timeout of one attempt, which bounds the number of open attempts. A broker takes
+   * less time for any response.
+   */
   private static final long MAX_OPEN_NANOS = 60_000_000_000L;
 
-  /** So that a silent broker leaves time for others. */
+  /**
+   * The timeout is divided among at least this many attempts, so that one unresponsive broker
+   * cannot use it up.
+   */
   private static final int LEAST_ATTEMPTS = 3;
 
   private static final Executor LATER =
@@ -37,7 +43,7 @@ public final class RequestRetrier {
   private final Duration limit;
 
   /**
-   * @param limit for one request with all its retries
+   * @param limit the timeout for one request, including all its retries
    */
   public RequestRetrier(ClusterNodes nodes, Duration limit) {
     this.nodes = nodes;
@@ -78,10 +84,11 @@ public final class RequestRetrier {
   }
 
   /**
-   * Repeats the request until it has a final answer, or fails with something other than {@link
-   * NoResponseException}. The retries also end when the actor system has terminated.
+   * Repeats the request until it has a final answer, times out, or fails with something other than
+   * {@link NoResponseException}. The retries also end when the actor system has terminated.
    *
-   * @param attempt can ask how long it may still wait. That is zero once the call has ended
+   * @param attempt sends the request once. Its argument supplies the remaining time, which is zero
+   *     once the request has a result
    */
   public <T> CompletionStage<T> retryUntilFinal(
       Function<Supplier<Duration>, CompletionStage<T>> attempt,
@@ -141,7 +148,7 @@ public final class RequestRetrier {
           .handle((sent, failure) -> failure != null && result.completeExceptionally(failure));
     }
 
-    /** Returns whether the call has ended. */
+    /** Handles the outcome of one attempt, and returns whether the request now has its result. */
     boolean answered(T answer, Throwable failure) {
       if (FailureCauses.cause(failure) instanceof NoResponseException cause
           && cause.error() == ErrorCode.RESTORING) {

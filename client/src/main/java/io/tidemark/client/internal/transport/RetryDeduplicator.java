@@ -37,7 +37,10 @@ final class RetryDeduplicator {
 
   private final Map<Key, CompletableFuture<Object>> pending = new ConcurrentHashMap<>();
 
-  /** As {@link BrokerConnection#ask(ReplicaMessage.Ask)}, but the reply may have an earlier ID. */
+  /**
+   * Like {@link BrokerConnection#ask(ReplicaMessage.Ask)}, but the reply may carry the request ID
+   * of an earlier attempt.
+   */
   CompletableFuture<Object> ask(BrokerConnection connection, ReplicaMessage.Ask ask) {
     Object content = contentOf(ask.request());
     if (content == null) {
@@ -46,7 +49,8 @@ final class RetryDeduplicator {
     Key key = new Key(connection, ask.replyTo(), ask.request().partition().partition(), content);
     CompletableFuture<Object> earlier = pending.get(key);
     if (earlier != null && !earlier.isDone()) {
-      // An error may be older than the retry, which must then get its own answer.
+      // The original's error may have arisen before this retry and no longer apply, so send the
+      // retry after all in that case.
       return earlier.thenCompose(
           reply ->
               ((ReplicaMessage.Reply) reply).response().error() == ErrorCode.NONE
@@ -59,7 +63,10 @@ final class RetryDeduplicator {
     return answer;
   }
 
-  /** Null for a request that is always sent. Only the batches of acks=all have an identity. */
+  /**
+   * Returns a value that is equal for a request and its retries, or null if the request must always
+   * be sent. Record batches can be recognized only with acks=all, where they have sequence numbers.
+   */
   private static Object contentOf(ReplicaRequest<?> request) {
     if (request instanceof ProduceRequest produce && produce.acks() == Acks.ALL) {
       RecordBatch batch = RecordBatch.at(produce.batches(), produce.batches().position());

@@ -25,7 +25,7 @@ final class TopicLookupThrottle {
 
   private static final long SECOND = 1_000_000_000;
 
-  /** The request itself costs as much as so many partitions. */
+  /** The fixed cost of a lookup, expressed as a number of partitions. */
   private static final int REQUEST_PARTITIONS = 5;
 
   private static final int MAX_TOPICS = 20_000;
@@ -47,7 +47,8 @@ final class TopicLookupThrottle {
   }
 
   /**
-   * The first lookup of a topic never waits. The others may use up the budget of a second at once.
+   * Starts a lookup now or when the rate limit allows it. The first lookup of a topic is never
+   * delayed, and others may use one second's budget in a burst.
    *
    * @param now monotonic time in nanoseconds
    */

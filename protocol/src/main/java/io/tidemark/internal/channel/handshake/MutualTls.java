@@ -30,7 +30,7 @@ public final class MutualTls {
 
   private static final Integer IP_ADDRESS = 7;
 
-  /** Java parses these without a lookup in the DNS, which could block. */
+  /** Matches IP address literals, which Java parses without a DNS lookup that could block. */
   private static final Pattern LITERAL =
       Pattern.compile(
           "((25[0-5]|2[0-4]\\d|1?\\d?\\d)(\\.(?!$)|$)){4}|\\[?[0-9a-fA-F]*:[0-9a-fA-F:.]+]?");
@@ -45,7 +45,7 @@ public final class MutualTls {
             .get(SSLEngineProviderSetup.class)
             .map(setup -> setup.sslEngineProvider().apply(system))
             .orElseGet(() -> configured(system));
-    // Unreadable keys must fail the start, not each connection.
+    // Create one engine now, so that unreadable keys fail the startup instead of each connection.
     provider.createClientSSLEngine("", 0);
   }
 
@@ -70,7 +70,10 @@ public final class MutualTls {
     return new TlsSession(() -> restricted(mutual(peer.getHostString(), peer.getPort())));
   }
 
-  /** With Artery's own versions and ciphers. */
+  /**
+   * Creates the proxy's client session to Artery, with the TLS versions and ciphers that are
+   * configured for Artery.
+   */
   public TlsSession callingArtery(String host, int port) {
     return new TlsSession(() -> provider.createClientSSLEngine(host, port));
   }

@@ -93,7 +93,10 @@ public final class ServerHandshake implements FramedConnection.Handler {
     return hello.from();
   }
 
-  /** An unknown user gets a challenge, too, so that nobody can find out which users exist. */
+  /**
+   * Returns the secret that the peer must prove. An unknown user gets a random secret instead of an
+   * early rejection, so that nobody can find out which users exist.
+   */
   private String secretOf(String caller) {
     return port == PortKind.CLIENT
         ? own.settings().users().getOrDefault(caller, SharedSecretProof.nonce())
@@ -101,7 +104,8 @@ public final class ServerHandshake implements FramedConnection.Handler {
   }
 
   private void welcome(String caller, byte[] ownProof) {
-    // A client checks the node itself, so that its errors can give the reason.
+    // Check the cluster identity only for nodes. A client does this check on its side, so that its
+    // errors can give the reason.
     if (port != PortKind.CLIENT && !connection.admit(peer, own.identity())) {
       return;
     }

@@ -28,7 +28,10 @@ record SharedSecretProof(String secret, FrameFormat.Hello hello, String challeng
   }
 
   /**
-   * @param kind of the frame that carries it
+   * Computes the proof.
+   *
+   * @param kind the type of the frame that carries the proof, which distinguishes the two
+   *     directions
    */
   byte[] bytes(byte kind) {
     try {

@@ -66,7 +66,10 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
         });
   }
 
-  /** Only the reading thread calls this. */
+  /**
+   * Registers the next actor ref that the peer has announced. Only the reading thread calls this
+   * method.
+   */
   public void received(ByteBuffer body) {
     // Bound the memory that a peer can use. The margin is for refs that its threads send before
     // they notice that the table is full.

@@ -19,7 +19,10 @@ public final class FrameBufferPool implements ByteArrayPool {
 
   private static final int MAX_FREE_BYTES = 8 << 20;
 
-  /** The newest is first, because it may still be in the processor's cache. */
+  /**
+   * The free arrays, with the most recently returned one first, because it may still be in the CPU
+   * cache.
+   */
   private final Deque<byte[]> free = new ArrayDeque<>();
 
   private final MemoryAccount memory;

@@ -53,8 +53,8 @@ public final class FrameFormat {
   public static final byte VERSIONS = 6;
 
   /**
-   * The listener's identity, before its welcome. A new client gets it again when the node has a
-   * cluster.
+   * The listener's cluster identity, sent before its welcome frame. A client that knew no cluster
+   * ID receives it again once the node has one.
    */
   public static final byte IDENTITY = 7;
 
@@ -68,7 +68,7 @@ public final class FrameFormat {
    * A frame to send.
    *
    * @param tail follows the head; often a message's records, which are not copied
-   * @param regions follow the tail
+   * @param regions file ranges whose contents follow the tail
    */
   public record Frame(ByteBuffer head, ByteBuffer tail, List<FileRegion> regions) {
     public Frame(ByteBuffer head, ByteBuffer tail) {
@@ -141,7 +141,10 @@ public final class FrameFormat {
     return new ProtocolVersions(Byte.toUnsignedInt(body.get()), Byte.toUnsignedInt(body.get()));
   }
 
-  /** On the client port, a request and its answer begin with the same number. */
+  /**
+   * Encodes a request or response for the client port. The frame's content starts with the
+   * correlation ID {@code number}, which a response repeats.
+   */
   public static Frame call(int number, Data message) {
     Frame frame =
         of(

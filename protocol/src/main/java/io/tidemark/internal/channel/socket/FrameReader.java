@@ -18,11 +18,17 @@ import java.util.function.IntFunction;
 final class FrameReader {
   static final int BUFFER_BYTES = 256 << 10;
 
-  /** Empty after each read, so that all connections of a thread share it. */
+  /**
+   * The read buffer. All connections of a thread can share it, because each read consumes it
+   * completely.
+   */
   private static final ThreadLocal<ByteBuffer> BUFFER =
       ThreadLocal.withInitial(() -> DirectMemory.allocate(BUFFER_BYTES));
 
-  /** Reads as a channel does. */
+  /**
+   * A source of bytes. Like a channel, it returns the number of bytes read, or −1 at the end of the
+   * stream.
+   */
   interface Source {
     int read(ByteBuffer into) throws IOException;
   }
@@ -47,12 +53,15 @@ final class FrameReader {
     maxFrameBytes = frameBytes;
   }
 
-  /** From the next frame on. The arrays may be too large, and hold anything. */
+  /**
+   * Sets where the arrays for subsequent frames come from. An array may be larger than requested,
+   * and need not be zeroed.
+   */
   void takeArraysFrom(IntFunction<byte[]> source) {
     arrays = source;
   }
 
-  /** The memory of an incomplete frame. Any thread may ask. */
+  /** Returns the memory that a partly received frame occupies. Any thread may call this method. */
   int bufferedBytes() {
     ByteBuffer incomplete = frame;
     return incomplete == null ? 0 : incomplete.capacity();
@@ -66,7 +75,7 @@ final class FrameReader {
    */
   boolean read(Consumer<ByteBuffer> receiver) throws IOException {
     ByteBuffer buffer = readBytes(BUFFER_BYTES);
-    // TLS never fills the buffer.
+    // Three quarters count as full, because a read through TLS never fills the whole buffer.
     boolean wasFull = buffer.remaining() >= BUFFER_BYTES * 3 / 4;
     received += buffer.remaining();
     while (takeFrame(buffer)) {
@@ -87,7 +96,7 @@ final class FrameReader {
     return buffer.flip();
   }
 
-  /** Returns whether a frame is whole now. */
+  /** Moves bytes into the current frame, and returns whether that frame is now complete. */
   private boolean takeFrame(ByteBuffer buffer) {
     while (header.hasRemaining() && buffer.hasRemaining()) {
       header.put(buffer.get());

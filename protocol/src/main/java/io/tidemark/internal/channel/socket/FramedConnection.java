@@ -33,7 +33,10 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   /** A connection is closed when the other side has sent nothing for this long, not even a ping. */
   private static final long SILENCE_NANOS = 10_000_000_000L;
 
-  /** After so many reads, the other connections have their turn. */
+  /**
+   * The maximum number of consecutive reads, so that a busy connection cannot starve the others on
+   * its thread.
+   */
   private static final int MAX_READS = 4;
 
   /** Kept small, because an unauthenticated peer can make each connection buffer one such read. */
@@ -46,7 +49,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     /** Called when the socket has connected, and after each read. */
     default void progressed() {}
 
-    /** How long the next read must wait. */
+    /** Returns how long to delay the next read for backpressure, or 0 to read now. */
     default long waitNanos(long now) {
       return 0;
     }
@@ -75,7 +78,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   private volatile Handler handler;
   private volatile SelectorLoop loop;
 
-  /** The loop that serves it after the handshake; null until then. */
+  /** The loop that serves the connection after the handshake; null until then. */
   private volatile SelectorLoop servingLoop;
 
   private SelectionKey key;
@@ -86,12 +89,12 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   private volatile boolean rejected;
   private volatile int version;
 
-  /** Null if the other side has presented none. */
+  /** The peer's cluster identity, or null if it has not presented one. */
   private volatile NodeIdentity peer;
 
   /**
-   * @param tls null for none
-   * @param faults receives what the other side did wrong
+   * @param tls the TLS session, or null for plain TCP
+   * @param faults receives a description of each fault, such as a protocol violation by the peer
    */
   public FramedConnection(SocketChannel socket, TlsSession tls, Consumer<String> faults) {
     this.socket = socket;
@@ -101,7 +104,9 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     this.frameReader = new FrameReader(sourceOf(socket, tls), ConnectionLimits.GREETING_BYTES);
   }
 
-  /** Must be called first. */
+  /**
+   * Registers the socket with the loop that runs the handshake. Call this method before any other.
+   */
   public void join(SelectorLoop handshakeLoop) {
     try {
       moveTo(handshakeLoop);
@@ -132,7 +137,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     }
   }
 
-  /** To be called before {@link #open}. */
+  /** Makes the connection read frames into pooled arrays. Call this method before {@link #open}. */
   public void readInto(FrameBufferPool frames) {
     frameReader.takeArraysFrom(frames::take);
   }
@@ -298,7 +303,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     }
   }
 
-  /** Closes it because of a fault of the other side. */
+  /** Reports a fault of the peer, and closes the connection. */
   public void fail(String reason) {
     if (!closed.isDone()) {
       faults.accept("closed: " + reason);
@@ -315,7 +320,10 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     }
   }
 
-  /** Completes with the reason, on the thread that closes it. */
+  /**
+   * Returns a stage that completes with the reason when the connection closes, on the closing
+   * thread.
+   */
   public CompletionStage<String> closed() {
     return closed;
   }
@@ -327,7 +335,10 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     return connected;
   }
 
-  /** Returns whether the called machine answered that no process listens on the port. */
+  /**
+   * Returns whether the remote host refused the connection, which means that no process listens on
+   * the port.
+   */
   public boolean wasRefused() {
     return refused;
   }
@@ -337,7 +348,10 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     return closed.isDone() ? 0 : frameReader.bufferedBytes() + writeQueue.bufferedBytes();
   }
 
-  /** Notes who the other side is. Closes the connection, and returns false, if it is rejected. */
+  /**
+   * Records and checks the peer's cluster identity. If the peer is rejected, closes the connection
+   * and returns false.
+   */
   public boolean admit(NodeIdentity presented, IdentityCheck own) {
     peer = presented;
     var rejection = own.check(presented == null ? NodeIdentity.UNKNOWN : presented).orElse(null);
@@ -361,7 +375,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     return peer;
   }
 
-  /** Whether this side has closed it because of the other side's identity. */
+  /** Returns whether this side has closed the connection because of the peer's cluster identity. */
   public boolean wasRejected() {
     return rejected;
   }

@@ -30,10 +30,11 @@ public final class PortListener implements SelectorLoop.Selectable {
   private static final long PAUSE_NANOS = 100_000_000;
 
   /**
-   * How the connections of a port begin.
+   * Sets up each connection that the port accepts.
    *
-   * @param tls returns null for none
-   * @param greeting its second argument takes the caller's name, once that is proven
+   * @param tls returns the TLS session for a peer, or null for plain TCP
+   * @param greeting creates the handler for the handshake, which passes the peer's name to the
+   *     given callback once the peer is authenticated
    */
   public record Protocol(
       Function<InetSocketAddress, TlsSession> tls,
@@ -70,7 +71,6 @@ public final class PortListener implements SelectorLoop.Selectable {
     }
   }
 
-  /** The port's number. */
   public int number() {
     return server.socket().getLocalPort();
   }

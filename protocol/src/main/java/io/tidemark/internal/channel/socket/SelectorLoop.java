@@ -24,7 +24,7 @@ public final class SelectorLoop implements AutoCloseable {
   private static final long TICK_NANOS = 1_000_000_000;
   private static final long END_MILLIS = 3_000;
 
-  /** A socket of a loop. The loop calls it on its thread. */
+  /** The owner of a registered socket. The loop calls it on the selector thread. */
   interface Selectable {
     void ready(SelectionKey key, long now);
 
@@ -47,7 +47,10 @@ public final class SelectorLoop implements AutoCloseable {
   private final Selector selector;
   private final Thread thread;
 
-  /** Never empty, because it has the next tick. */
+  /**
+   * The scheduled tasks. The set is never empty between tasks, because each tick schedules the
+   * next.
+   */
   private final NavigableSet<Timer> timers = new ConcurrentSkipListSet<>();
 
   private final AtomicLong timerNumbers = new AtomicLong();
@@ -113,7 +116,7 @@ public final class SelectorLoop implements AutoCloseable {
     closeQuietly(selector);
   }
 
-  /** Returns the time until the next one. */
+  /** Runs the timers that are due, and returns the nanoseconds until the next one. */
   private long runTimers() {
     while (true) {
       Timer next = timers.first();

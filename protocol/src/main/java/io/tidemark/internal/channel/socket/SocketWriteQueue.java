@@ -28,7 +28,7 @@ public final class SocketWriteQueue {
    */
   public static final long MAX_BYTES = 64L << 20;
 
-  /** The objects of a waiting frame take this much memory, however small it is. */
+  /** The minimum memory that is charged for a queued frame, to account for its objects. */
   private static final int MIN_FRAME_BYTES = 256;
 
   /** Shared by all connections that a thread writes to, so that an idle one needs no memory. */
@@ -55,7 +55,7 @@ public final class SocketWriteQueue {
   /** How many bytes of the current frame's regions are written. */
   private int transferred;
 
-  /** Guarded by this. */
+  /** Whether the connection is being closed. Guarded by this object's lock. */
   private boolean discarded;
 
   SocketWriteQueue(WritableByteChannel socket, TlsSession tls) {
@@ -159,7 +159,9 @@ public final class SocketWriteQueue {
     return current != null && !current.head().hasRemaining() && !current.tail().hasRemaining();
   }
 
-  /** Returns whether the current frame is complete. */
+  /**
+   * Transfers more of the current frame's file regions, and returns whether the frame is complete.
+   */
   private boolean transfer(FileRegion.Target target) throws IOException {
     transferred += FileRegion.transfer(current.regions(), transferred, target);
     if (transferred < current.bytes()) {
@@ -187,7 +189,10 @@ public final class SocketWriteQueue {
     return file.transferTo(position, count, socket);
   }
 
-  /** TLS needs the bytes in memory. */
+  /**
+   * Reads a file region into the write buffer, because TLS encryption rules out a zero-copy
+   * transfer.
+   */
   private static long readFile(FileChannel file, long position, long count) throws IOException {
     ByteBuffer buffer = BUFFER.get();
     int read =

@@ -21,8 +21,9 @@ public final class TlsSession {
   private static final int MAX_HANDSHAKE_BYTES = 32 << 10;
 
   /**
-   * On the heap, where the JDK's ciphers are fastest. Smaller than the buffer for plain bytes,
-   * because the engine wants room there even for a record that is incomplete.
+   * The buffer for received ciphertext. It is on the heap, where the JDK's ciphers are fastest. It
+   * is smaller than the plaintext buffer, because the engine demands room there even for an
+   * incomplete TLS record.
    */
   private static final ThreadLocal<ByteBuffer> RECEIVED =
       ThreadLocal.withInitial(
@@ -46,7 +47,7 @@ public final class TlsSession {
     this.engines = engines;
   }
 
-  /** Starts the handshake. After it, this changes the keys, as the JDK does from time to time. */
+  /** Starts the TLS handshake or, on an established session, a key update. */
   public synchronized void begin() throws SSLException {
     engine = engine == null ? engines.get() : engine;
     engine.beginHandshake();
@@ -101,7 +102,7 @@ public final class TlsSession {
     }
     if (result.getStatus() == Status.CLOSED) {
       if (plain.position() > 0) {
-        // These bytes are delivered first.
+        // Do not throw yet, or the bytes that were decrypted before the close would be lost.
         return false;
       }
       throw new EOFException("the other side ended TLS");
@@ -128,7 +129,10 @@ public final class TlsSession {
     }
   }
 
-  /** The result is valid until this thread uses a session again. */
+  /**
+   * Returns any pending TLS messages followed by the encrypted bytes. The buffer is valid only
+   * until this thread uses any session again.
+   */
   synchronized ByteBuffer encrypt(ByteBuffer plain) throws SSLException {
     ByteBuffer encrypted = ENCRYPTED.get().clear().put(output);
     while (plain.hasRemaining()) {

@@ -39,7 +39,7 @@ public final class CborCodec<T> {
     CBORMapper.Builder mapper =
         CBORMapper.builder(CborTagCheck.factory())
 
-            // Half a surrogate pair in a client's string must not stop the writer of the log.
+            // An unpaired surrogate in a client's string must not make the log's writer throw.
             .enable(CBORGenerator.Feature.LENIENT_UTF_ENCODING)
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

@@ -33,7 +33,8 @@ public final class CborTagCheck {
   private CborTagCheck() {}
 
   /**
-   * Its parsers keep a sender's field names out of the JVM's table of strings: they may collide.
+   * Creates a factory whose parsers do not intern field names. An attacker could otherwise fill the
+   * JVM's string table with names whose hash codes collide.
    */
   public static CBORFactory factory() {
     return CBORFactory.builder()
@@ -44,10 +45,11 @@ public final class CborTagCheck {
   }
 
   /**
-   * Does not change the buffer's position. The parser finds all other faults.
+   * Checks the input without changing the buffer's position. Other malformed input is left for the
+   * parser to reject.
    *
-   * @throws IllegalArgumentException for a tag, for deep nesting, and for a text that is longer
-   *     than the rest
+   * @throws IllegalArgumentException for a tag, for deep nesting, and for a string whose declared
+   *     length exceeds the remaining input
    */
   public static void check(ByteBuffer cbor) {
     Nesting nesting = new Nesting();

@@ -226,11 +226,11 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /**
-   * Ends a broker's session lease for good, so that other nodes may take over its work.
+   * Ends a broker's session lease permanently, so that other nodes may take over its work.
    *
    * @param heirId a broker that stays in service
-   * @param metadataOffset the sender decided on the metadata below this offset. The controller
-   *     refuses if either broker, or the controller itself, has changed since
+   * @param metadataOffset how much of the metadata log the sender had applied when it decided. The
+   *     controller refuses if either broker, or the controller itself, has changed since
    */
   record RevokeLease(int brokerId, int heirId, long metadataOffset) implements ControllerRequest {
     @Override
@@ -240,10 +240,12 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /**
-   * Takes offline each replica that this broker leads, if another replica is in sync. The broker's
-   * disk hangs, is slow or is full. {@link ReportReplicas} takes them online again.
+   * Takes offline each replica that this broker leads, if another replica is in sync. A broker
+   * sends this request when its disk hangs, is slow or is full. {@link ReportReplicas} brings the
+   * replicas online again.
    *
-   * @param keepsMinInsync whether a replica stays if the ISR would fall below min ISR without it
+   * @param keepsMinInsync whether a replica stays online if the ISR would fall below its minimum
+   *     size without that replica
    */
   record StepAside(int brokerId, long brokerEpoch, boolean keepsMinInsync)
       implements ControllerRequest {
@@ -284,12 +286,15 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /**
+   * Creates a topic.
+   *
    * @param topicId chosen by the client, and new for each creation; the controller recognises a
    *     retry by it
-   * @param replicationFactor from 1; or 0 for as many of the wanted replicas as there are nodes
+   * @param replicationFactor the initial number of replicas, or 0 for as many of the wanted
+   *     replicas as there are nodes
    * @param configs settings of the topic by name, see {@code TopicConfig}
    * @param assignment the replicas of each partition; empty lets the controller choose
-   * @param wantedReplicas the topic grows to so many replicas with the cluster; 0 for no more
+   * @param wantedReplicas the number up to which replicas are added as nodes join, or 0 to add none
    */
   record CreateTopic(
       UUID topicId,
@@ -315,7 +320,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       this(topicId, name, partitions, replicationFactor, configs, List.of(), false);
     }
 
-    /** A topic that wants no more replicas than it gets at first. */
+    /** Creates a request for a topic whose replication factor does not grow with the cluster. */
     public CreateTopic(
         UUID topicId,
         String name,
@@ -351,7 +356,10 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    */
   record CreateInternalTopic(String name, UUID topicId, int partitions, int brokers)
       implements ControllerRequest {
-    /** Can never change in a cluster, because it decides which coordinator an id has. */
+    /**
+     * The number of partitions of an internal topic. It must never change in a cluster, because it
+     * determines the coordinator of each group ID and transactional ID.
+     */
     public static final int PARTITIONS = 8;
 
     @Override
@@ -363,8 +371,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /**
    * A leader's proposal for a new ISR (KIP-497, KIP-903).
    *
-   * @param brokerEpoch incarnation of the leader
-   * @param isr the proposed members, each with the incarnation of its last fetch
+   * @param brokerEpoch the broker epoch of the leader
+   * @param isr the proposed members, each with the broker epoch from its last fetch
    */
   record AlterPartition(
       PartitionId partition,
@@ -388,7 +396,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param proposals at most {@link #MAX_PROPOSALS}
    */
   record AlterPartitions(List<AlterPartition> proposals) implements ControllerRequest {
-    /** The request and its answer then fit into Artery's default frame. */
+    /** Keeps the request and its response within Artery's default frame size. */
     public static final int MAX_PROPOSALS = 400;
 
     @Override
@@ -566,7 +574,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
           owner.kind() == SettingsOwner.Kind.SCRAM ? Operation.ALTER : Operation.ALTER_CONFIGS);
     }
 
-    /** Without the values, which may be credentials. */
+    /** Omits the values, because they may be credentials. */
     @Override
     public String toString() {
       return "AlterSettings[owner=%s, set=%s, reset=%s]"
@@ -648,10 +656,11 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /**
-   * Starts a task, or asks how far it has come. The answer comes at once.
+   * Starts a backup task, or polls its progress. The controller responds without waiting for the
+   * task.
    *
-   * @param id the same in all requests of one call
-   * @param after the last backup of the previous answers; null for none
+   * @param id identifies the task, and stays the same in every poll
+   * @param after the last backup of the previous responses; null for none
    */
   record RunBackupTask(UUID id, BackupTask task, @MayBeNull Backup after)
       implements ControllerRequest {
@@ -661,8 +670,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     }
 
     /**
-     * A URL lets the nodes read any place, so only the cluster's own list needs no more than
-     * DESCRIBE.
+     * Requires ALTER, except for listing the cluster's own store. Even a listing needs ALTER if it
+     * has a URL, because a URL can make the nodes read any location.
      */
     @Override
     public RequiredPermission access() {
@@ -688,8 +697,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /**
-   * Declares that a node runs a type of machine, or the journal. It creates the topic, unless it
-   * exists.
+   * Declares that a node runs a state machine type or the replicated journal.
    *
    * @param topic the topic to create if it does not exist. The given settings become its defaults
    */
@@ -701,7 +709,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /**
-   * Deletes the topic of a type that no node runs. The ID protects a newer type from a late retry.
+   * Deletes the topic of a state machine type that no node runs. The topic ID keeps a late retry
+   * from deleting a newer type of the same name.
    */
   record RemoveMachineType(String type, UUID topicId) implements ControllerRequest {
     public RemoveMachineType {

@@ -61,7 +61,7 @@ public sealed interface ControllerResponse extends Response {
   record Done(ErrorCode error) implements ControllerResponse {}
 
   /**
-   * @param level the cluster's feature level now; it may have had it before
+   * @param level the cluster's feature level after the request, which may be unchanged
    */
   record LevelRaised(ErrorCode error, int level) implements ControllerResponse {}
 

@@ -31,22 +31,28 @@ public final class ClassicMemberIds {
         + (instanceId == null ? "" : ofInstance(instanceId));
   }
 
-  /** Names a static member, whichever process it currently is. */
+  /**
+   * Returns an ID that refers to a static member by its instance ID alone, and so stays valid
+   * across restarts.
+   */
   public static String ofInstance(String instanceId) {
     return INSTANCE + instanceId;
   }
 
-  /** The ID in a request that may name a static member by its instance alone. */
+  /**
+   * Returns the member ID or, if a request has only an instance ID, the ID that refers to that
+   * instance.
+   */
   public static String orInstance(String memberId, String instanceId) {
     return memberId.isEmpty() && instanceId != null ? ofInstance(instanceId) : memberId;
   }
 
-  /** Whether it is a result of {@link #ofInstance}. */
+  /** Returns whether the ID consists only of an instance ID, as created by {@link #ofInstance}. */
   public static boolean isInstance(String memberId) {
     return memberId.indexOf(INSTANCE) == 0;
   }
 
-  /** Null for a member that is not static. */
+  /** Returns the instance ID within a member ID, or null if the member is not static. */
   public static String instanceOf(String memberId) {
     int at = memberId.indexOf(INSTANCE);
     return at < 0 ? null : memberId.substring(at + 1);

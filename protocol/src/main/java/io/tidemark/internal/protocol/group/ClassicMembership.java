@@ -21,7 +21,10 @@ public record ClassicMembership(
     int sessionTimeoutMs,
     int rebalanceTimeoutMs,
     List<Protocol> protocols) {
-  /** Kafka Streams is a consumer that assigns under this name. */
+  /**
+   * The name of the assignor of Kafka Streams, whose members cannot use the coordinator's
+   * assignment.
+   */
   private static final String STREAMS = "stream";
 
   public ClassicMembership {
@@ -36,10 +39,13 @@ public record ClassicMembership(
     }
   }
 
-  /** A member with its work, in the format of the group's protocol type. */
+  /** A member with its assignment, in the format of the group's protocol type. */
   public record Assigned(ClassicMembership member, ByteBuffer assignment) {}
 
-  /** Its input for an assignor; empty when it does not support that one. */
+  /**
+   * Returns the member's input for an assignor, or empty if the member does not support that
+   * assignor.
+   */
   public Optional<ByteBuffer> metadata(String protocol) {
     return protocols.stream()
         .filter(it -> it.name().equals(protocol))
@@ -61,7 +67,7 @@ public record ClassicMembership(
         && subscription().isPresent();
   }
 
-  /** An upper estimate of its size in a record. */
+  /** Returns an upper estimate of this member's encoded size in a log record. */
   public int estimatedBytes() {
     return 24
         + EncodedStringSize.of(List.of(id, clientId, host))

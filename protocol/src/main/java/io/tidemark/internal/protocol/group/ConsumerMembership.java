@@ -32,7 +32,9 @@ public record ConsumerMembership(
     topics = topics == null ? null : List.copyOf(topics);
   }
 
-  /** The consumer that sends its first heartbeat. */
+  /**
+   * Returns the membership that a first heartbeat declares, with defaults for the omitted fields.
+   */
   public ConsumerMembership joining() {
     return new ConsumerMembership(id, instanceId, clientId, host, -1, "", List.of(), "")
         .after(this);
@@ -51,7 +53,7 @@ public record ConsumerMembership(
         Objects.requireNonNullElse(heartbeat.pattern, pattern));
   }
 
-  /** An upper estimate of its size in a record. */
+  /** Returns an upper estimate of this member's encoded size in a log record. */
   public int estimatedBytes() {
     return 16
         + EncodedStringSize.of(List.of(id, instanceId, clientId, host, assignor, pattern))

@@ -21,18 +21,18 @@ public final class ConsumerProtocol {
   /** The protocol type of groups whose members use these formats. */
   public static final String TYPE = "consumer";
 
-  /** More than any group accepts. */
+  /** Larger subscriptions are not decoded, because no group would accept them. */
   private static final int MAX_BYTES = 1 << 20;
 
   /**
-   * @param topics sorted
+   * @param topics the names of the subscribed topics, sorted
    * @param owned the partitions that a cooperative consumer still reads while it joins (KIP-429)
    */
   public record Subscription(List<String> topics, Map<String, List<Integer>> owned) {}
 
   private ConsumerProtocol() {}
 
-  /** Empty when the bytes are no subscription. */
+  /** Decodes a subscription, or returns empty if the bytes are malformed or too large. */
   public static Optional<Subscription> subscription(ByteBuffer metadata) {
     if (metadata.remaining() > MAX_BYTES) {
       return Optional.empty();
@@ -50,7 +50,10 @@ public final class ConsumerProtocol {
     }
   }
 
-  /** Some clients name a newer version than they write. Those own nothing while they join. */
+  /**
+   * Decodes the partitions that the member owns. A missing field counts as no partitions, because
+   * some clients declare a newer format version than they write.
+   */
   private static Map<String, List<Integer>> owned(ByteBuffer in) {
     try {
       take(in, Math.max(0, in.getInt())); // the assignor's own data
@@ -60,7 +63,10 @@ public final class ConsumerProtocol {
     }
   }
 
-  /** Partition numbers by topic; none when the bytes are no assignment. */
+  /**
+   * Decodes an assignment into partition numbers by topic. The map is empty if the bytes are
+   * malformed.
+   */
   public static Map<String, List<Integer>> assignment(ByteBuffer assignment) {
     ByteBuffer in = assignment.duplicate();
     try {

@@ -131,10 +131,10 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
     }
 
     /**
-     * A commit of one of Kafka's clients. Those have no versions, and their connection orders their
-     * commits. They may commit a negative offset, which stands for none.
+     * Creates a commit for a Kafka client. Such clients have no assignment versions, and their
+     * connection orders their commits. They may commit a negative offset, which means no position.
      *
-     * @param generation the generation of a classic member, or the epoch of KIP-848
+     * @param generation the generation of a classic member, or the member epoch of KIP-848
      */
     public static CommitOffsets ofKafka(
         String groupId, String memberId, int generation, List<CommittedOffset> offsets) {
@@ -142,19 +142,21 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
     }
 
     /**
-     * Where a group begins in a topic. It needs no membership, and has no effect if the group has
-     * an offset in that topic.
+     * Creates a commit of the offsets at which a group starts in a topic. It needs no membership,
+     * and has no effect if the group already has an offset in that topic.
      */
     public static CommitOffsets first(String groupId, List<CommittedOffset> offsets) {
       return new CommitOffsets(groupId, "", 0, 0, FIRST_SEQUENCE, offsets);
     }
 
-    /** Whether {@link #first} has made it. */
+    /**
+     * Returns whether this commit sets a group's initial offsets in a topic (see {@link #first}).
+     */
     public boolean beginsTopic() {
       return sequence == FIRST_SEQUENCE;
     }
 
-    /** Whether {@link #ofKafka} has made it. */
+    /** Returns whether this commit comes from a Kafka client (see {@link #ofKafka}). */
     public boolean fromKafka() {
       return version == NO_VERSION;
     }
@@ -334,10 +336,10 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   }
 
   /**
-   * Sets the topics that match a consumer's regular expression. The port finds them, because they
-   * depend on the consumer's ACLs.
+   * Sets the topics that match a consumer's regular expression. The broker's Kafka port does the
+   * matching, because the result depends on the consumer's ACLs.
    *
-   * @param matchedAt the offset of the metadata in which it has found them
+   * @param matchedAt the metadata log offset at which the topics were matched
    */
   record PatternMatched(
       String groupId, String memberId, String pattern, List<String> topics, long matchedAt)

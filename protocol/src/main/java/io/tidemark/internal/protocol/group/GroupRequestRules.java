@@ -11,7 +11,7 @@ import io.tidemark.internal.protocol.group.GroupRequest.Heartbeat;
  * __consumer_offsets} whose leader is the group's coordinator.
  */
 public final class GroupRequestRules {
-  /** The groups of outboxes begin with it. Their offsets never expire. */
+  /** The prefix of the group IDs of outboxes. The offsets of these groups never expire. */
   public static final String OUTBOX_PREFIX = "tidemark-outbox-";
 
   /** The longest string in Kafka's protocol. */
@@ -45,7 +45,10 @@ public final class GroupRequestRules {
         : partitionOf(request.groupId(), partitions);
   }
 
-  /** Null when the request has a valid group ID, or needs none. */
+  /**
+   * Returns the error response for an invalid group ID, or null if the ID is valid or the request
+   * needs none.
+   */
   public static GroupResponse refuseId(GroupRequest request) {
     String id = request.groupId();
     return id != null
@@ -57,7 +60,10 @@ public final class GroupRequestRules {
             "invalid group id '%.300s'; allowed: 1 to %s bytes".formatted(id, MAX_ID_BYTES));
   }
 
-  /** Old clients of Kafka's keep offsets in the group with the empty ID, which has no members. */
+  /**
+   * Returns whether the group ID must not be empty. Commits from Kafka clients are exempt, because
+   * old clients store offsets under the empty ID without joining a group.
+   */
   private static boolean needsId(GroupRequest request) {
     return request instanceof CommitOffsets commit
         ? !commit.fromKafka()
@@ -88,7 +94,7 @@ public final class GroupRequestRules {
     return faultOfSession(timeout, MAX_SESSION_TIMEOUT_MS);
   }
 
-  /** The same with another maximum. */
+  /** Describes why the session timeout is invalid, given this maximum; null for a valid one. */
   public static String faultOfSession(int timeout, int maxMs) {
     if (timeout < MIN_SESSION_TIMEOUT_MS || timeout > maxMs) {
       return "invalid session timeout of %s ms; allowed: %s to %s"

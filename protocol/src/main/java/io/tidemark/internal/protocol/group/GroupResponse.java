@@ -152,8 +152,9 @@ public sealed interface GroupResponse extends Response {
 
   /**
    * @param protocol the assignor's name; empty without members
-   * @param members all members; the next two lists have more about Kafka's
-   * @param consumerEpoch the highest member epoch; 0 unless it is a group of KIP-848
+   * @param members all members. The next two lists add details about the members that are Kafka
+   *     clients
+   * @param consumerEpoch the highest member epoch; 0 unless the group uses the protocol of KIP-848
    */
   record GroupDescribed(
       ErrorCode error,
@@ -166,7 +167,10 @@ public sealed interface GroupResponse extends Response {
       int consumerEpoch)
       implements GroupResponse {
 
-    /** Only Kafka's port needs the subscriptions, and those of a large group fit into no frame. */
+    /**
+     * Omits the members' subscriptions, which only Kafka clients need, and which would exceed the
+     * frame size for a large group.
+     */
     @Override
     public GroupResponse forNativeClient() {
       return new GroupDescribed(

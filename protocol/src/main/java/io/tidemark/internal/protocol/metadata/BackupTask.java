@@ -22,7 +22,6 @@ public record BackupTask(
 
   private static final int MAX_TEXT = 2_000;
 
-  /** What to do. */
   public enum Kind {
     TAKE,
     LIST,
@@ -39,7 +38,7 @@ public record BackupTask(
     }
   }
 
-  /** A task that restores nothing. */
+  /** Creates a task that selects no particular cluster, time or topic. */
   public BackupTask(Kind kind, String url) {
     this(kind, url, null, Long.MAX_VALUE, "", "");
   }

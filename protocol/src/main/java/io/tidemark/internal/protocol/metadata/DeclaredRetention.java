@@ -13,7 +13,10 @@ package io.tidemark.internal.protocol.metadata;
 public record DeclaredRetention(int version, long eventsMs, long idempotencyMs) {
   public static final DeclaredRetention NONE = new DeclaredRetention(0, 0, 0);
 
-  /** Satisfies both. */
+  /**
+   * Returns the higher version and the longer of each retention time, which satisfies both
+   * declarations.
+   */
   public DeclaredRetention max(DeclaredRetention other) {
     return new DeclaredRetention(
         Math.max(version, other.version),

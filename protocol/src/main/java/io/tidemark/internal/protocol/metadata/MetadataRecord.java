@@ -120,7 +120,10 @@ public sealed interface MetadataRecord {
     }
   }
 
-  /** Removes a topic with its partitions. A snapshot has this record without the topic. */
+  /**
+   * Removes a topic with its partitions. A metadata snapshot keeps this record, although it no
+   * longer contains the topic.
+   */
   record TopicDeleted(UUID topicId) implements MetadataRecord {}
 
   /** The complete new state of a new or changed partition. */
@@ -151,7 +154,10 @@ public sealed interface MetadataRecord {
   /** The complete new state of a registered broker's node. */
   record NodeChanged(int brokerId, NodeState state) implements MetadataRecord {}
 
-  /** Replaces all earlier records of its kind. */
+  /**
+   * Records how much metadata each storage directory is known to have. It replaces all earlier
+   * records of this type.
+   */
   record DirectoriesSeen(List<DirectorySeen> directories) implements MetadataRecord {
     public DirectoriesSeen {
       directories = List.copyOf(directories);
@@ -169,7 +175,7 @@ public sealed interface MetadataRecord {
       values = Map.copyOf(values);
     }
 
-    /** Without the values, which may be credentials. */
+    /** Omits the values, because they may be credentials. */
     @Override
     public String toString() {
       return "SettingsChanged[owner=%s, names=%s]".formatted(owner, new TreeSet<>(values.keySet()));
@@ -196,12 +202,15 @@ public sealed interface MetadataRecord {
   record OriginChanged(RestoreOrigin origin) implements MetadataRecord {}
 
   /**
-   * The topic comes from a backup.
+   * Marks a topic as restored from a backup.
    *
-   * @param filling whether its replicas still read that backup
+   * @param filling whether the topic's replicas are still copying records from that backup
    */
   record TopicRestored(UUID topicId, boolean filling) implements MetadataRecord {}
 
-  /** Replaces the earlier records of its kind for this topic name. */
+  /**
+   * Records which nodes run the state machine type or journal of this topic. It replaces the
+   * earlier records of this type for the same topic name.
+   */
   record HostingChanged(String topic, StateMachineHosts hosting) implements MetadataRecord {}
 }

@@ -16,23 +16,30 @@ public record NodeState(Mode mode, boolean lost, Disk disk, int takesVoteOf, Vot
   public static final NodeState ACTIVE =
       new NodeState(Mode.ACTIVE, false, Disk.FREE, NOBODY, Vote.USUAL);
 
-  /** Only an active node gets replicas and votes (KIP-1066). */
+  /**
+   * Whether the node may be given replicas and a place as a voter, which only an active node may
+   * (KIP-1066).
+   */
   public enum Mode {
     ACTIVE,
     /** An operator wants to remove the node. */
     DRAINING,
-    /** The node has no lasting disk. */
+    /** The node has no persistent storage. */
     NO_STORAGE
   }
 
-  /** Why the node has a vote, or has none. */
+  /** Why the node is, or is not, a voter in the controller quorum. */
   public enum Vote {
     USUAL,
     /**
-     * The controller has added it when the cluster grew. So a drain may shrink the quorum again.
+     * The controller made the node a voter when the cluster grew, so a drain may shrink the quorum
+     * again.
      */
     GROWN,
-    /** An operator has removed it. The quorum does not grow by itself while this node stays. */
+    /**
+     * An operator has removed the node from the voters. The quorum does not grow automatically
+     * while this node stays in the cluster.
+     */
     REMOVED
   }
 
@@ -44,7 +51,10 @@ public record NodeState(Mode mode, boolean lost, Disk disk, int takesVoteOf, Vot
     /** Replicas move away from this disk. */
     FULL;
 
-    /** The gap between the two limits keeps a replica from moving back and forth. */
+    /**
+     * Classifies a disk as crowded above the limit, and as full beyond halfway from the limit to
+     * 100%. The gap between the two thresholds keeps a replica from moving back and forth.
+     */
     public static Disk of(int usedPercent, int limitPercent) {
       if (usedPercent <= limitPercent) {
         return FREE;

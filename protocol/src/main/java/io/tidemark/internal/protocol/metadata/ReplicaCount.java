@@ -13,7 +13,7 @@ public record ReplicaCount(int initial, int wanted) {
   /** The fewest replicas, and the fewest voters, with which any one node may fail. */
   public static final int SAFE = 3;
 
-  /** Each partition keeps the number that it has. */
+  /** Keeps each partition at its current number of replicas. */
   public static final ReplicaCount FIXED = new ReplicaCount(Integer.MAX_VALUE, 0);
 
   /** How many replicas the partition still lacks after its running move. */

@@ -25,7 +25,7 @@ public record RestoreOrigin(
     List<Backup> replaced,
     RestoreOrder order,
     boolean paused) {
-  /** Of a cluster that was never restored. */
+  /** The origin of a cluster that was never restored. */
   public static final RestoreOrigin NONE =
       new RestoreOrigin(
           RestoreOrder.NO_CLUSTER, RestoreOrder.NO_CLUSTER, 0, List.of(), RestoreOrder.NONE, false);

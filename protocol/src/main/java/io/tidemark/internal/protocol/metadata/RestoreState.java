@@ -67,7 +67,10 @@ public record RestoreState(
     return phase == Phase.CANCELLED;
   }
 
-  /** Returns whether it has begun, and has not opened all its topics. */
+  /**
+   * Returns whether a restore has begun and has not made all its topics available. This includes a
+   * cancelled restore.
+   */
   public boolean running() {
     return phase != Phase.NONE && phase != Phase.OPEN;
   }

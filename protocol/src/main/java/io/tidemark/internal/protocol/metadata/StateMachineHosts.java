@@ -22,7 +22,7 @@ public record StateMachineHosts(int removals, DeclaredRetention newest, List<Hos
   public static final StateMachineHosts NONE =
       new StateMachineHosts(0, DeclaredRetention.NONE, List.of());
 
-  /** The revisions of one more topic would not fit into a long. */
+  /** The limit on removals of a type. After one more, its revisions would overflow a long. */
   public static final int MAX_REMOVALS = Short.MAX_VALUE;
 
   private static final int OFFSET_BITS = 48;
@@ -34,12 +34,18 @@ public record StateMachineHosts(int removals, DeclaredRetention newest, List<Hos
     hosts = List.copyOf(hosts);
   }
 
-  /** The times that apply. */
+  /**
+   * Returns the effective retention times, which are the longest that a host or the newest version
+   * has declared.
+   */
   public DeclaredRetention retention() {
     return hosts.stream().map(Host::retention).reduce(newest, DeclaredRetention::max);
   }
 
-  /** With this added, a revision is above all those of removed topics of this name. */
+  /**
+   * Returns the base of this topic's revisions, which lies above all revisions of removed topics of
+   * the same name.
+   */
   public long firstRevision() {
     return (long) removals << OFFSET_BITS;
   }

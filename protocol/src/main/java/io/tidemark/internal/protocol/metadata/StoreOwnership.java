@@ -70,7 +70,7 @@ public record StoreOwnership(
     return processes.contains(process);
   }
 
-  /** Never lowers the number. */
+  /** Returns a copy in which the current fencing token has at least this number. */
   public StoreOwnership advancedTo(long number) {
     List<FencingToken> all = new ArrayList<>(marks);
     all.set(all.size() - 1, new FencingToken(Math.max(number, mark().number()), mark().term()));
@@ -103,10 +103,11 @@ public record StoreOwnership(
   }
 
   /**
-   * A fenced cluster stays so, because the folder has other records under its epochs.
+   * Returns the state after a forced recovery of the quorum. A fenced cluster stays fenced, because
+   * the folder holds another cluster's records under the same leader epochs.
    *
-   * @param registered the addresses before the recovery, for a survivor that has missed even the
-   *     first admission
+   * @param registered the hashes of the nodes' addresses before the recovery. They are used if the
+   *     surviving node's metadata has never recorded a permission to write
    */
   public StoreOwnership recovered(List<Integer> registered) {
     return standing == Status.FENCED

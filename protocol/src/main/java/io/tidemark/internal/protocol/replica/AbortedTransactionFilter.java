@@ -18,7 +18,10 @@ import java.util.Map;
  * ({@link #name}), and the client skips their batches ({@link #drop}).
  */
 public final class AbortedTransactionFilter {
-  /** An answer ends before it would name more, so that its header stays small. */
+  /**
+   * The maximum number of aborted transactions that one response lists. The records are cut short
+   * at that point, so that the response's header stays small.
+   */
   static final int MAX_NAMED = 64;
 
   private AbortedTransactionFilter() {}

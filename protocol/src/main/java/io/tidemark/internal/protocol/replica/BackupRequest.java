@@ -27,7 +27,10 @@ public record BackupRequest(PartitionId partition, int leaderEpoch, Kind kind, l
     RELEASE('r'),
     /** The leader uploads its records below an offset as soon as it may. */
     UPLOAD('u'),
-    /** A replica that reads a backup answers without an error when it has all of it. */
+    /**
+     * A replica that is being restored responds without an error once it has copied its whole
+     * backup.
+     */
     RESTORED('f');
 
     private final byte code;

@@ -15,8 +15,9 @@ import java.util.List;
 public record DescribeProducersResponse(ErrorCode error, List<ActiveProducer> producers)
     implements ReplicaResponse {
   /**
-   * @param coordinatorEpoch of its last marker; −1 for none
-   * @param openFrom first offset of its open transaction; −1 for none
+   * @param coordinatorEpoch the coordinator epoch of the producer's last transaction marker; −1 for
+   *     none
+   * @param openFrom the first offset of the producer's open transaction; −1 for none
    */
   @JsonFormat(shape = JsonFormat.Shape.ARRAY)
   @JsonPropertyOrder({"id", "epoch", "lastSequence", "coordinatorEpoch", "openFrom"})

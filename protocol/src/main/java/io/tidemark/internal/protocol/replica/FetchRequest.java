@@ -63,7 +63,7 @@ public record FetchRequest(
   /** How long the fetch of an idle follower that is in sync waits at its leader, in ms. */
   public static final int PARKED_WAIT_MS = 300_000;
 
-  /** A request for all records, whatever their transactions. */
+  /** Creates a request that also reads the records of open and aborted transactions. */
   public FetchRequest(
       int replicaId,
       long brokerEpoch,

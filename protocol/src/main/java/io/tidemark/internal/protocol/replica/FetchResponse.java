@@ -69,13 +69,15 @@ public record FetchResponse(
   }
 
   /**
-   * Identifies the cleaned part of a replica's log. A reader that is below its high watermark may
-   * have missed removed records, and the part changes with each pass.
+   * Describes the compacted part of a replica's log, which changes with each compaction pass.
    *
-   * @param highWatermark the cleaned high watermark; 0 for a log that was never cleaned
-   * @param pass comparable only with other answers of the same replica
+   * @param highWatermark the offset below which a reader may have missed removed records; 0 for a
+   *     log that was never compacted
+   * @param pass identifies the compaction pass, and is comparable only between responses of the
+   *     same replica
    * @param tombstonesRemovedBelow a reader at or above this offset has missed no deletion
-   * @param end no record below this offset is replaced by another one below it; 0 when unknown
+   * @param end the offset below which the log has no record that another record below it
+   *     supersedes; 0 when unknown
    */
   public record Cleaned(long highWatermark, long pass, long tombstonesRemovedBelow, long end) {
     public static final Cleaned NONE = new Cleaned(0, 0, 0, 0);
@@ -101,12 +103,15 @@ public record FetchResponse(
    */
   public record Archived(
       long offset, long stableOffset, long localStartOffset, int lastRemoteEpoch) {
-    /** Without a store, nothing waits for an upload. */
+    /**
+     * The value for a log without an object store. Its offsets are the highest possible, so that
+     * nothing waits for an upload.
+     */
     public static final Archived NONE = new Archived(Long.MAX_VALUE, Long.MAX_VALUE, 0, -1);
 
     public static final Archived UNKNOWN = new Archived(0, 0, 0, -1);
 
-    /** With the local start of this log. */
+    /** Returns a copy that says where the given log starts on the local disk. */
     public Archived in(LogState log) {
       long local = log.hasRemotePart() ? log.localStartOffset() : 0;
       return local == localStartOffset
@@ -274,7 +279,7 @@ public record FetchResponse(
         archived);
   }
 
-  /** The size of the batches, wherever they are. */
+  /** Returns the size of the batches, whether they are in memory or in file regions. */
   public int sizeInBytes() {
     return records.remaining() + FileRegion.bytesOf(regions);
   }

@@ -14,7 +14,10 @@ import io.tidemark.internal.protocol.RequiredPermission;
  */
 public record OffsetsForLeaderEpochRequest(PartitionId partition, int leaderEpoch, int epoch)
     implements ReplicaRequest<OffsetsForLeaderEpochResponse> {
-  /** In place of an epoch: a follower asks for the producers of batches that it never had. */
+  /**
+   * A special epoch with which a follower asks for the producer IDs of the batches that it never
+   * received.
+   */
   public static final int PRODUCERS = -2;
 
   /**

@@ -14,12 +14,16 @@ import java.nio.ByteBuffer;
  * partition. The replica passes it to its standby, the actor that keeps this state up to date from
  * the log.
  *
- * <p>A client sends commands within a session and gives each a sequence number, so that the leader
- * can recognize a retry and does not run the command twice (M5, M8). Queries need no session.
- * Replicas also use this request among themselves, for example with the kind {@code VERSION} to
- * tell the leader which version they run, such as the number that a state machine type declares
- * with {@code withVersion}.
+ * <p>The request's kind says what it asks for. A client opens a session with {@code OPEN}, and then
+ * sends {@code COMMANDS}. It gives each command a sequence number, so that the leader can recognize
+ * a retry and does not run the command twice (M5, M8). Queries ({@code READ} and its variants, and
+ * {@code WATCH}) need no session. The remaining kinds are sent between replicas. {@code PEER}
+ * queries another replica's standby, and {@code DELIVER} carries messages between state machines.
+ * With {@code VERSION}, a follower reports its version of the state machine type, as declared with
+ * {@code withVersion}, so that the leader knows which replicas already run the new code during a
+ * rolling deployment.
  *
+ * @param kind what the request asks for, which determines the meaning of the other fields
  * @param session for commands, the session's ID, which is the offset of the record that opened it;
  *     for {@code VERSION}, the sender's broker ID
  * @param secret a value that the client chooses when it opens the session, so that no other client
@@ -28,6 +32,8 @@ import java.nio.ByteBuffer;
  *     VERSION}, the sender's version
  * @param position for commands, the sequence number below which the client no longer needs replies;
  *     for queries, the offset up to which the replica must have applied the log before it responds
+ * @param timesLeft for each command, the time within which the leader must start it. After that,
+ *     the leader skips the command, because the reply would come too late
  * @param calls the encoded commands or queries, each preceded by its length
  */
 public record SessionRequest(
@@ -50,7 +56,7 @@ public record SessionRequest(
   /** A watch without a change is answered after this time. */
   public static final long WATCH_NANOS = 3_000_000_000L;
 
-  /** A client, and a replica, refuses a new watch of a partition while it has so many. */
+  /** The number of watches on one partition at which a client or a replica refuses new ones. */
   public static final int MAX_WATCHES = 20_000;
 
   public static final String TOO_MANY_WATCHES =
@@ -59,7 +65,7 @@ public record SessionRequest(
 
   /** The purpose of a request, which determines what its {@code calls} contain. */
   public enum Kind {
-    /** Opens a session, without calls. */
+    /** Opens a session. The request carries no commands. */
     OPEN('o'),
     /** Commands for the leader. A request without any keeps the session alive. */
     COMMANDS('c'),
@@ -67,11 +73,14 @@ public record SessionRequest(
     READ('r'),
     /** Linearizable queries that the client sends to the leader, even if it has a local replica. */
     READ_LEADER('q'),
-    /** Queries that wait only for the position. */
+    /**
+     * Queries that accept stale data. The replica answers once it has applied the log up to the
+     * request's position.
+     */
     READ_LOCAL('l'),
     /** One linearizable query, whose answer waits for a change at or above the position. */
     WATCH('w'),
-    /** A replica reports the version of its code to the leader (M17). */
+    /** A follower reports its version of the state machine type to the leader (M17). */
     VERSION('v'),
     /** A query from another replica's standby, answered once {@code position} is applied (M15). */
     PEER('p'),
@@ -105,7 +114,7 @@ public record SessionRequest(
     }
   }
 
-  /** For calls without time limits. */
+  /** Creates a request whose commands have no timeouts. */
   public SessionRequest(
       PartitionId partition,
       Kind kind,
@@ -117,7 +126,10 @@ public record SessionRequest(
     this(partition, kind, session, secret, first, position, CommandTimeouts.UNLIMITED, calls);
   }
 
-  /** The same request after it has waited for so many nanoseconds. */
+  /**
+   * Returns a copy whose commands' timeouts are shorter by the nanoseconds that the request has
+   * waited.
+   */
   public SessionRequest after(long nanos) {
     return new SessionRequest(
         partition, kind, session, secret, first, position, timesLeft.after(nanos), calls);
@@ -135,7 +147,8 @@ public record SessionRequest(
   @Override
   public RequiredPermission access(String topic) {
     return switch (kind) {
-      // An event names the serializer and the class that the nodes use to read it.
+      // Writing to a journal needs a node's permission, because an event names the serializer and
+      // the class that the nodes use to read it.
       case OPEN, COMMANDS ->
           TopicName.isOfJournal(topic)
               ? RequiredPermission.CLUSTER_ACTION

@@ -43,12 +43,12 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
   }
 
   /**
-   * Fences all earlier producers with this id, and aborts their open transaction.
+   * Fences all earlier producers with this transactional ID, and aborts their open transaction.
    *
-   * @param producer its producer ID is −1 for a new instance. Otherwise the instance asks for its
-   *     next epoch
-   * @param instance identifies repetitions of the request
-   * @param owner describes the instance in the errors of those that it fences
+   * @param producer has the producer ID −1 for a new instance. Otherwise an existing instance asks
+   *     for its next epoch
+   * @param instance lets the coordinator recognize a retry of this request
+   * @param owner describes this instance in the errors that the fenced producers receive
    * @param principal a hash of the client's principal, which the broker sets
    */
   record InitProducer(
@@ -119,7 +119,10 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
     }
   }
 
-  /** Describes all ids of one partition of the internal topic. Only brokers may send it. */
+  /**
+   * Describes all transactional IDs in one partition of the internal topic. Only brokers may send
+   * this request.
+   */
   record ListTransactions(int partition) implements TransactionRequest {
     @Override
     public String transactionalId() {

@@ -21,8 +21,9 @@ public sealed interface TransactionResponse extends ReplicaResponse {
   /** The request failed; {@code message} says why and what to do. */
   record Failed(ErrorCode error, String message) implements TransactionResponse {
     /**
-     * The error for a write whose partition was not added. A fenced write is not final: the
-     * producer aborts, and then learns whether it was replaced or has timed out.
+     * Returns the error for a write whose partition could not be added to the transaction. Fencing
+     * is reported as a non-fatal error, so that the producer aborts, and then learns whether it was
+     * replaced or its transaction has timed out.
      *
      * @param retry the error that makes the producer repeat the write
      */

@@ -18,7 +18,10 @@ public final class CompactionGapHeader {
 
   private CompactionGapHeader() {}
 
-  /** The record is the only one in this range of offsets, whose end is exclusive. */
+  /**
+   * Returns the headers plus a gap header, which says that the record is the only one left from
+   * offset {@code from} up to, but excluding, {@code until}.
+   */
   public static List<Header> addTo(List<Header> headers, int partition, long from, long until) {
     String text =
         "compaction has left one record of the offsets %s to %s in partition %s"
@@ -28,7 +31,7 @@ public final class CompactionGapHeader {
     return List.copyOf(all);
   }
 
-  /** Describes the gap; null for none. */
+  /** Returns the text of the gap header, or null if there is no such header. */
   public static String textIn(List<Header> headers) {
     for (Header header : headers) {
       if (header.key().equals(NAME) && header.value() != null) {

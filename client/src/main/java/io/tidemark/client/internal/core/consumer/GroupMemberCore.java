@@ -48,7 +48,10 @@ public final class GroupMemberCore {
   private static final long BACKOFF_NANOS = 100 * NANOS_PER_MS;
   private static final long LOOKUP_NANOS = 200 * NANOS_PER_MS;
 
-  /** Outlasts the failover from a coordinator whose disk hangs, which takes up to 6 s. */
+  /**
+   * How long the request to leave the group is retried. This outlasts the failover from a
+   * coordinator whose disk hangs, which takes up to 6 s.
+   */
   private static final long LEAVE_TIMEOUT_NANOS = 8_000 * NANOS_PER_MS;
 
   private static final class Reading {
@@ -77,7 +80,7 @@ public final class GroupMemberCore {
   private final RetryState committing = new RetryState(ids);
   private final RetryState leaveRequest = new RetryState(ids);
 
-  /** The last one that was sent. */
+  /** The last commit request that was sent, kept in order to resend it after a timeout. */
   private CommitOffsets commit;
 
   private long commitSequence;
@@ -99,8 +102,8 @@ public final class GroupMemberCore {
   }
 
   /**
-   * Creates a member whose offsets transactions commit. It ends rather than read a record twice, as
-   * both results could be committed (KIP-447).
+   * Creates a member whose offsets are committed by transactions. Such a member fails rather than
+   * read a record twice, because the output of both reads could be committed (KIP-447).
    */
   public static GroupMemberCore transactional(GroupMemberSettings settings) {
     GroupMemberCore member = new GroupMemberCore(settings);
@@ -119,12 +122,15 @@ public final class GroupMemberCore {
     return timePassed(now);
   }
 
-  /** 0 while it is not a member. */
+  /**
+   * Returns the generation that the coordinator last reported, or 0 while the consumer is not a
+   * member.
+   */
   public int generation() {
     return generation;
   }
 
-  /** The partitions that it has and need not revoke. */
+  /** Returns the partitions that are assigned to this member and are not being revoked. */
   public Set<PartitionId> reading() {
     Set<PartitionId> all = new HashSet<>();
     held.forEach(
@@ -197,7 +203,10 @@ public final class GroupMemberCore {
     return step(now, out);
   }
 
-  /** The group's offset lies beyond the log's end, so the next commit may be lower. */
+  /**
+   * Allows the partition's next commit to move backwards, for example because the group's offset
+   * lies beyond the log's end.
+   */
   public void forgetCommitted(PartitionId partition) {
     commits.forget(partition);
   }
@@ -385,7 +394,10 @@ public final class GroupMemberCore {
     return out;
   }
 
-  /** A dead coordinator has a successor long before a request to it times out. */
+  /**
+   * Looks up the coordinator again while a request is unanswered, because a crashed coordinator is
+   * replaced long before the request times out.
+   */
   private void watchCoordinator(long now, List<GroupMemberEffect> out) {
     boolean waits = !left && (heartbeat.isOpen() || committing.isOpen() || leaveRequest.isOpen());
     waitsSince = waits ? Math.min(waitsSince, now) : Long.MAX_VALUE;
@@ -427,7 +439,9 @@ public final class GroupMemberCore {
             free.add(partition);
           }
         });
-    // An undrained partition must not return to this member, so it leaves with all at once.
+    // If a partition with uncommitted records were assigned to this transactional member again, the
+    // member would process them twice. It therefore leaves the group, and releases all its
+    // partitions at once.
     boolean undrained = transactional && !free.stream().map(held::get).allMatch(this::isDrained);
     if (undrained && !leaving) {
       String reason =
@@ -447,7 +461,9 @@ public final class GroupMemberCore {
     return reading.end == null || commits.isCommitted(reading.end);
   }
 
-  /** Short enough that one lost heartbeat does not end the session. */
+  /**
+   * Returns a request timeout that is short enough for the session to survive one lost heartbeat.
+   */
   private long requestTimeoutNanos() {
     return Math.min(LONGEST_ANSWER_NANOS, settings.sessionTimeoutMs() * NANOS_PER_MS / 3);
   }
@@ -504,8 +520,9 @@ public final class GroupMemberCore {
   }
 
   /**
-   * Repeats the request until a coordinator has taken it. Otherwise nobody would read the member's
-   * partitions until its session has ended, and each new coordinator starts that session anew.
+   * Asks to leave the group once all partitions are released, and retries until a coordinator
+   * answers or the leave timeout passes. After a lost request, nobody would read the member's
+   * partitions until its session timed out, and each new coordinator restarts that timeout.
    */
   private void sendLeave(long now, List<GroupMemberEffect> out) {
     if (leaveRequest.isOpen()) {

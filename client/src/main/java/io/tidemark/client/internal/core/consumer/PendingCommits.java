@@ -17,7 +17,7 @@ import java.util.function.Predicate;
  * meanwhile are combined into the next request.
  */
 final class PendingCommits {
-  /** The waiting callers and their deadlines. */
+  /** The deadline of each caller that waits for the next commit request, by the caller's token. */
   private final Map<Long, Long> gathered = new LinkedHashMap<>();
 
   private final Map<Long, Long> sent = new LinkedHashMap<>();
@@ -106,7 +106,10 @@ final class PendingCommits {
     return tokens;
   }
 
-  /** The request must be repeated. */
+  /**
+   * Moves the offsets and callers of the request in flight into the next request, in order to retry
+   * them.
+   */
   void notCommitted() {
     inFlight.values().forEach(it -> next.merge(it.partition(), it, CommittedOffset::further));
     inFlight.clear();
@@ -115,9 +118,9 @@ final class PendingCommits {
   }
 
   /**
-   * The offsets will never be committed.
+   * Discards all pending offsets, because they will never be committed.
    *
-   * @return the callers that were waiting
+   * @return the tokens of the callers that were waiting
    */
   List<Long> refused() {
     next.clear();

@@ -14,8 +14,9 @@ import java.nio.ByteBuffer;
 sealed interface PendingRead {
   record Records(long offset, int lastEpoch, int maxBytes) implements PendingRead {
     /**
-     * If a replica's answer does not begin at the requested offset, the replica has lost these
-     * records, and others may have them.
+     * Truncates a response at the first gap between its batches. A gap at the requested offset
+     * becomes a storage error, because this replica has lost records that other replicas may still
+     * have.
      */
     FetchResponse withoutGap(FetchResponse response) {
       ByteBuffer whole = RecordBatches.upToGap(response.records(), offset);

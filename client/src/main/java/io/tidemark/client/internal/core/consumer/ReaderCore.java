@@ -48,7 +48,7 @@ public class ReaderCore {
   private static final int MAX_WAIT_MS = 500;
   private static final long ANSWER_NANOS = 2_000_000_000;
 
-  /** Longer than a cluster needs for a failover. */
+  /** How long a request is pending before the reader logs a warning. A failover takes less time. */
   private static final long WARN_AFTER_NANOS = 5_000_000_000L;
 
   /**
@@ -78,7 +78,10 @@ public class ReaderCore {
   private UUID topicId;
   private PartitionState state;
 
-  /** The topic that the caller's position came from; null before it has one. */
+  /**
+   * The ID of the topic that the caller's offsets belong to, or null if the caller has received
+   * none yet.
+   */
   private UUID readFrom;
 
   /**
@@ -97,7 +100,10 @@ public class ReaderCore {
   private long lookupAt;
   private long pendingSince;
 
-  /** Counts across calls that were given up; −1 after a result. */
+  /**
+   * Since when the reader has waited for a result, including the time of cancelled requests; −1
+   * after a result.
+   */
   private long unansweredSince = -1;
 
   private boolean describedInThisCall;
@@ -146,7 +152,11 @@ public class ReaderCore {
     isolation = level;
   }
 
-  /** Ends the current call if the topic was created again. Call it before passing on its epochs. */
+  /**
+   * Cancels the current request if the topic ID has changed, which means that the topic was created
+   * again. Call this method before reporting the topic's leader epochs, because they start over in
+   * a new topic.
+   */
   public void topicIs(UUID id) {
     if (topicId != null && !topicId.equals(id)) {
       cancelRead();
@@ -338,7 +348,10 @@ public class ReaderCore {
     throw new IllegalArgumentException("unexpected answer " + response);
   }
 
-  /** Handles the answer to {@link ReaderEffect.AskController}. An error never causes a reset. */
+  /**
+   * Handles the answer to {@link ReaderEffect.AskController}. Only a confirmation marks the
+   * position as invalid, so an error never causes an offset reset.
+   */
   public List<ReaderEffect> controllerAnswered(long answeredId, ErrorCode error, long now) {
     if (!request.awaits(answeredId) || !(pendingRead instanceof PendingRead.Records asked)) {
       return List.of();

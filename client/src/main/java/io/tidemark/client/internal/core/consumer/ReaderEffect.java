@@ -11,7 +11,10 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
  */
 public sealed interface ReaderEffect {
 
-  /** The answer has the same {@code requestId}. */
+  /**
+   * Sends a request to a broker's replica. The response must be reported with the same {@code
+   * requestId}.
+   */
   record Send(long requestId, int broker, ReplicaRequest<?> request) implements ReaderEffect {}
 
   /**

@@ -19,29 +19,38 @@ import java.util.UUID;
  * the topic's end, so a reload does not replay a key's older values.
  */
 public final class TableCore<K, V> {
-  /** A topic may be created after its table starts. */
+  /** How long the table waits for an unknown topic, which may be created after the table starts. */
   private static final int MAX_MISSING_SECONDS = 30;
 
   private static final long NONE = -1;
 
-  /** Null while the table does not read. */
+  /**
+   * The records read so far. Null until the topic is found, and between a failed read and the
+   * reload.
+   */
   private TableRows<K, V> rows;
 
   private UUID topicId;
   private boolean isLoaded;
 
-  /** Calls that wait for the table to catch up are numbered from 1. */
+  /** The sequence number of the latest request to catch up, starting at 1. */
   private long calls;
 
   private long answeredCalls;
 
-  /** The calls that were made before the running lookup began. */
+  /**
+   * The latest catch-up request that preceded the running topic lookup, or NONE if no lookup is
+   * running.
+   */
   private long lookUpFor = NONE;
 
-  /** The calls that are answered when the table reaches {@link #ends}. */
+  /** The latest catch-up request that is answered when the table reaches {@link #ends}. */
   private long endsFor = NONE;
 
-  /** Null until they are found. */
+  /**
+   * The end offset that the table must reach in each partition, or null while the offsets are
+   * unknown.
+   */
   private List<Long> ends;
 
   private long seconds;
@@ -49,13 +58,19 @@ public final class TableCore<K, V> {
   private long pausedUntil;
   private final Backoff pauseSeconds = new Backoff(1, 32);
 
-  /** Call it at the start, and then every second. The lookup finds added partitions. */
+  /**
+   * Advances the clock, and looks up the topic to discover added partitions. Call this method at
+   * the start, and then every second.
+   */
   public List<TableEffect<K, V>> secondPassed() {
     seconds++;
     return lookUp(new ArrayList<>());
   }
 
-  /** The call with this number waits for all records that are committed now. */
+  /**
+   * Registers the catch-up request with this sequence number, which waits for all records that are
+   * committed now.
+   */
   public List<TableEffect<K, V>> catchUp(long call) {
     calls = Math.max(calls, call);
     return lookUpForCalls(new ArrayList<>());
@@ -125,7 +140,10 @@ public final class TableCore<K, V> {
     return advance(out);
   }
 
-  /** The partition's first offset is known, so that an empty partition needs no fetch. */
+  /**
+   * Sets the read position to the partition's first offset, so that an empty partition counts as
+   * loaded without a fetch.
+   */
   public List<TableEffect<K, V>> startFound(int partition, long offset) {
     rows.apply(new TableRows.Fetch<>(partition, List.of(), offset, new TableRows.Log(0, 0, 0)));
     return advance(new ArrayList<>());
@@ -147,7 +165,10 @@ public final class TableCore<K, V> {
     return lookUpForCalls(out);
   }
 
-  /** The table cannot continue at its position. It loads again, later after each failed load. */
+  /**
+   * Stops reading, because the table cannot continue at its position. The table reloads after a
+   * backoff that grows with each failed load.
+   */
   public List<TableEffect<K, V>> readFailed(String reason) {
     pausedUntil = seconds + pauseSeconds.next();
     return List.of(stop(reason));

@@ -11,7 +11,9 @@ public sealed interface TableEffect<K, V> {
   /** Describes the topic. */
   record LookUp<K, V>() implements TableEffect<K, V> {}
 
-  /** Reads the partition from its start, and never that of another topic with this name. */
+  /**
+   * Reads the partition from its start. The topic ID prevents reading a new topic of the same name.
+   */
   record Read<K, V>(UUID topicId, int partition) implements TableEffect<K, V> {}
 
   /** Finds the last stable offset of each partition that is being read. */
@@ -28,9 +30,9 @@ public sealed interface TableEffect<K, V> {
    */
   record Changed<K, V>(Map<K, V> values) implements TableEffect<K, V> {}
 
-  /** The table has caught up for the calls up to this number. */
+  /** Completes the catch-up requests up to this sequence number. */
   record CaughtUp<K, V>(long calls) implements TableEffect<K, V> {}
 
-  /** The topic has never existed, and the table ends. */
+  /** Fails the table, because its topic was never found. */
   record NoSuchTopic<K, V>() implements TableEffect<K, V> {}
 }

@@ -22,8 +22,9 @@ public final class TableRows<K, V> {
    */
   public record Row<K, V>(K key, V value, int partition, long offset, long timestamp) {
     /**
-     * Added partitions move a key, and partitions have no common order. All readers choose the same
-     * record, whichever partition they read first.
+     * Returns whether this newly read record supersedes another of the same key. After partitions
+     * are added, a key can occur in several partitions, which have no common order. Comparing
+     * timestamps makes all tables choose the same record, whichever partition they read first.
      */
     private boolean replaces(Row<K, V> other) {
       if (partition == other.partition) {
@@ -36,10 +37,11 @@ public final class TableRows<K, V> {
   }
 
   /**
-   * The log that a fetch was read from.
+   * The state of the log that a fetch was read from.
    *
-   * @param cleanedEnd a tombstone below it has no older record of its key
-   * @param tombstonesRemovedBelow tombstones below it may be missing
+   * @param cleanedEnd the offset below which compaction has removed the records that tombstones
+   *     delete
+   * @param tombstonesRemovedBelow the offset below which compaction may have removed tombstones
    */
   public record Log(long startOffset, long cleanedEnd, long tombstonesRemovedBelow) {}
 
@@ -53,7 +55,10 @@ public final class TableRows<K, V> {
     private long startOffset;
     private long tombstonesRemovedBelow;
 
-    /** No tombstone below it deletes a record that was read. */
+    /**
+     * The lowest cleaned end of any fetch that returned rows. A tombstone below this offset is safe
+     * to miss, because the records that it deletes were gone before they could be read.
+     */
     private long leastCleanedEnd = Long.MAX_VALUE;
   }
 
@@ -78,7 +83,8 @@ public final class TableRows<K, V> {
   Map<K, V> apply(Fetch<K, V> fetch) {
     Progress read = partitions.get(fetch.partition());
     Log log = fetch.log();
-    // A copied log knows no cleaned end. But tombstones expire only after their older records.
+    // A log that was copied from another replica reports no cleaned end. It is still compacted as
+    // far as tombstones were removed, because a tombstone outlives the records that it deletes.
     long cleanedEnd = Math.max(log.cleanedEnd(), log.tombstonesRemovedBelow());
     Map<K, V> changes = new LinkedHashMap<>();
     for (Row<K, V> row : fetch.rows()) {
@@ -114,7 +120,8 @@ public final class TableRows<K, V> {
   }
 
   /**
-   * @param ends an offset for each of the first partitions
+   * Returns whether the table has read up to these offsets, which are indexed by partition.
+   * Partitions that were added later are ignored.
    */
   boolean hasReached(List<Long> ends) {
     return IntStream.range(0, ends.size()).allMatch(i -> partitions.get(i).position >= ends.get(i));
@@ -126,7 +133,7 @@ public final class TableRows<K, V> {
     return values;
   }
 
-  /** Includes tombstones. */
+  /** Returns the number of keys held, including those whose latest record is a tombstone. */
   int size() {
     return rows.size();
   }

@@ -44,7 +44,10 @@ final class PartitionBatchQueue {
 
   private static final long LONGEST_PAUSE_NANOS = 1_000_000_000;
 
-  /** Sequences prevent duplicates only with acks=all. With other acks, they would cause errors. */
+  /**
+   * Whether batches carry sequence numbers. These prevent duplicates only with acks=all, and would
+   * cause errors with other settings.
+   */
   private final boolean idempotent;
 
   private final int maxInFlight;
@@ -58,7 +61,7 @@ final class PartitionBatchQueue {
   private final Map<Long, OutgoingBatch> byRequest = new HashMap<>();
   private long producerId = -1;
 
-  /** Null outside of transactions. */
+  /** The producer ID and epoch of the latest transaction, or null if none has begun. */
   private TransactionalProducer transaction;
 
   private int nextSequence;
@@ -159,14 +162,20 @@ final class PartitionBatchQueue {
     leaderKnowsProducer = false;
   }
 
-  /** Starts a transaction. Its sequences begin at 0, and the leader insists on that. */
+  /**
+   * Starts a transaction. The leader requires its sequence numbers to start at 0, so the first
+   * batch need not be sent alone.
+   */
   void begin(TransactionalProducer producer) {
     producerIdGiven(producer.producerId());
     transaction = producer;
     leaderKnowsProducer = true;
   }
 
-  /** Handles a new creation of the topic, whose leader epochs start again. */
+  /**
+   * Forgets the leader after the topic was deleted and created again, because leader epochs then
+   * start over.
+   */
   void topicIsNew() {
     leaderId = -1;
     leaderEpoch = -1;
@@ -206,7 +215,7 @@ final class PartitionBatchQueue {
         batch.builder.producer(
             producerId, transaction == null ? 0 : transaction.epoch(), nextSequence);
       }
-      // A flush cuts a batch short, which says little about the next one.
+      // A flush sends a batch before it is full, so it lowers the size estimate only gradually.
       lastBytes = Math.max(batch.builder.estimatedBytes(), flushing ? lastBytes * 7 / 8 : 0);
       lastCount = batch.count();
       batch.bytes =
@@ -226,7 +235,10 @@ final class PartitionBatchQueue {
     return leaderId >= 0 && now >= retryAt && (resend || maySendNext(flushing, now));
   }
 
-  /** When a batch is due that only waits for more records; {@link Long#MAX_VALUE} for none. */
+  /**
+   * Returns when the next batch's linger time ends, or {@link Long#MAX_VALUE} if no batch is
+   * waiting only for that.
+   */
   long lingersUntil(long now) {
     boolean onlyLingers =
         !waiting.isEmpty()
@@ -310,7 +322,10 @@ final class PartitionBatchQueue {
     return true;
   }
 
-  /** The pause grows with the time of the failures (as in KIP-580). A new leader ends it. */
+  /**
+   * Schedules a retry after a backoff that grows the longer the failures last (as in KIP-580). A
+   * change of leader ends the backoff.
+   */
   private void resendAfterPause(long now) {
     resend = true;
     failingSince = Math.min(failingSince, now);
@@ -360,7 +375,9 @@ final class PartitionBatchQueue {
     acknowledge(out);
   }
 
-  /** Stops using the producer ID, because its sequences now have a gap. */
+  /**
+   * Discards the producer ID if its sequence numbers have a gap and no batch is in flight any more.
+   */
   private void dropIdentity() {
     if (hasSequenceGap && inFlight.isEmpty()) {
       producerId = -1;

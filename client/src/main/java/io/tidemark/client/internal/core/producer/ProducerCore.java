@@ -38,15 +38,19 @@ public final class ProducerCore {
   private static final long ID_ANSWER_NANOS = 1_000_000_000;
   private static final long MIN_AGE_MS = 5_000;
 
-  /** The description of a wide topic costs more. */
+  /** Topics with many partitions are refreshed less often, because their metadata is larger. */
   private static final long AGE_PER_PARTITION_MS = 10;
 
-  /** A request ID contains its partition, so that abandoned requests need no memory. */
+  /**
+   * A request ID modulo this value is the partition, so routing a response needs no map in which
+   * unanswered requests would accumulate.
+   */
   private static final long REQUEST_STRIDE = 1 << 16;
 
   /**
-   * A record whose topic or partition is unknown, or a flush behind it. They may have been created
-   * a moment ago. Records for known partitions do not wait for these.
+   * A record whose topic or partition is not known yet, perhaps because it was only just created,
+   * or a flush that follows such a record. Records for known partitions do not wait for these
+   * entries.
    */
   private sealed interface AwaitingMetadata {}
 
@@ -67,7 +71,10 @@ public final class ProducerCore {
   private TransactionalProducer transaction;
   private int maxBatchBytes;
 
-  /** Less than the number of queues when the topic was created again, with fewer partitions. */
+  /**
+   * The topic's current number of partitions. There are more queues than this if the topic was
+   * created again with fewer partitions.
+   */
   private int partitionCount;
 
   private long nextRequestId;
@@ -217,7 +224,10 @@ public final class ProducerCore {
     return out;
   }
 
-  /** One description cannot show that a partition is missing, because its broker may lag. */
+  /**
+   * Queues the waiting records whose partitions are now known. The other records fail only after
+   * the request timeout, because this broker's metadata may be out of date.
+   */
   private void acceptEarly(long now, List<ProducerEffect> out) {
     List<AwaitingMetadata> waiting = List.copyOf(awaitingMetadata);
     awaitingMetadata.clear();
@@ -301,7 +311,10 @@ public final class ProducerCore {
     return out;
   }
 
-  /** Call it after some idle time. Between two transactions, the buffers are still needed. */
+  /**
+   * Frees the pooled buffers if no record is pending. Call this method only after some idle time,
+   * so that the buffers survive the short pause between two transactions.
+   */
   public void releaseBuffers() {
     if (isIdle()) {
       pool.clear();
@@ -312,7 +325,10 @@ public final class ProducerCore {
     return queues.stream().flatMap(PartitionBatchQueue::unsettled).toList();
   }
 
-  /** A flush behind the failed records still waits for the batches. */
+  /**
+   * Fails the records that have been waiting for metadata since {@code oldest} or earlier. A flush
+   * that was queued behind them goes on to wait for the existing batches.
+   */
   private void failEarly(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {
     for (AwaitingMetadata next = awaitingMetadata.peek();
         next != null;

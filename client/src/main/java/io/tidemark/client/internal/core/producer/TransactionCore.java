@@ -40,7 +40,7 @@ import java.util.UUID;
 public final class TransactionCore {
   private static final long LOOKUP_NANOS = 200_000_000;
 
-  /** The call that waits for its result. */
+  /** The operation whose result the caller is waiting for. */
   private enum Call {
     NONE,
     BEGIN,
@@ -64,7 +64,7 @@ public final class TransactionCore {
   /** The error that has ended this producer; null while it works. */
   private Aborted fatal;
 
-  /** The receiver of the last attempt. */
+  /** The coordinator to which the current request was last sent. */
   private CoordinatorCache.Leader asked;
 
   private final RetryState current = new RetryState(new RequestIdGenerator(1));
@@ -169,7 +169,10 @@ public final class TransactionCore {
     return requests.peek() instanceof EndTransaction end && end.commit();
   }
 
-  /** Call it regularly, unless the core is idle. */
+  /**
+   * Sends due requests, and reports a result or a timeout. Call this method regularly unless the
+   * core is idle.
+   */
   public List<TransactionEffect> timePassed(long now) {
     if (requests.isEmpty() && call == Call.BEGIN) {
       finish(fatal == null ? new Begun(producer) : fatal);

@@ -18,7 +18,7 @@ public sealed interface TransactionEffect {
 
   record AskGroup(long requestId, int broker, GroupRequest request) implements TransactionEffect {}
 
-  /** The end of a call. */
+  /** The outcome of a begin, commit or abort. */
   sealed interface Result extends TransactionEffect {}
 
   /** A result with an error. */

@@ -24,7 +24,8 @@ public final class AdmissionControl {
   private static final long OVERLOAD_WAIT = 500 * MS;
   private static final long MAX_REPLY_TIME = 1_000 * MS;
 
-  // Overload begins after 12 intervals of growth, or 3 with refusals. It ends after 4 calm ones.
+  // The overload score rises by 1 for an interval in which the queue grows, or by 4 if many
+  // requests were refused, and otherwise falls by 1. Overload begins at 12 and ends at 8.
   private static final int OVERLOADED_AT = 12;
   private static final int REFUSALS_WEIGH = 4;
   private static final int CALM_AT = 8;
@@ -45,10 +46,13 @@ public final class AdmissionControl {
   private long answeredAt;
   private double answersPerNano;
 
-  /** The time of an answer without a queue. A slow disk or network is no overload. */
+  /**
+   * The shortest round trip of the last interval, as an estimate of the latency without queueing.
+   * It keeps a slow disk or network from being mistaken for overload.
+   */
   private long baseRoundTrip;
 
-  /** For how many intervals calls have had to wait, and the longest queue in that time. */
+  /** The number of consecutive intervals in which requests had to wait or were refused. */
   private long backloggedIntervals;
 
   private int longestQueue;
@@ -57,14 +61,14 @@ public final class AdmissionControl {
   private boolean isOverloaded;
 
   /**
-   * @param mayRefuse false lets each call wait for as long as its caller does
+   * @param mayRefuse false disables load shedding, so that each request waits until its timeout
    */
   public AdmissionControl(boolean mayRefuse) {
     this.mayRefuse = mayRefuse;
   }
 
   /**
-   * Call it for each new call, also for one that is then refused.
+   * Counts a new request. Call this method even if the request is then refused.
    *
    * @param inAllQueues the number of requests in all queues of this client. A client that limits
    *     its requests in flight causes no overload, although they collect in its slowest queue
@@ -76,16 +80,17 @@ public final class AdmissionControl {
   }
 
   /**
-   * Decides on a call that is not sent yet, and counts a refusal.
+   * Returns whether to reject a request that has not been sent yet, and counts the rejection.
    *
-   * @param ahead how many calls are served before it
+   * @param ahead the number of requests before it in the queue
    */
   public boolean refuses(long ahead, long deadline, long timeout, long now) {
     if (!hasBacklog(now)) {
       return false;
     }
     double wait = ahead / answersPerNano;
-    // The rate may still rise, as in a new JVM. So a forecast needs time, and a wide margin.
+    // Throughput may still rise, for example while the JVM warms up. So trust the predicted wait
+    // only after a lasting backlog, and only if it is more than twice the time left.
     boolean isHopeless =
         backloggedIntervals * INTERVAL >= timeout / 4 && wait > 2.0 * (deadline - now);
     boolean refuses =
@@ -96,7 +101,10 @@ public final class AdmissionControl {
     return refuses;
   }
 
-  /** A call must not start after this time. The rest of its time is for the reply. */
+  /**
+   * Returns the latest time at which a request may start, which leaves the rest of its timeout for
+   * the reply.
+   */
   long startBy(long deadline, long timeout, long now) {
     long latest = deadline - Math.min(timeout / 8, MAX_REPLY_TIME);
     return isOverloaded && hasBacklog(now)
@@ -109,13 +117,19 @@ public final class AdmissionControl {
         3 * baseRoundTrip, Math.min(timeout / 4, Math.max(OVERLOAD_WAIT, timeout / 120)));
   }
 
-  /** A call was not started in time. Returns whether the load is the cause. */
+  /**
+   * Counts a command that the leader skipped because it could not start in time. Returns whether a
+   * backlog is the cause.
+   */
   public boolean skipped(long now) {
     current.refusals++;
     return hasBacklog(now);
   }
 
-  /** Returns whether calls wait for others that are being answered. */
+  /**
+   * Returns whether requests keep queueing although replies arrive. Always false if load shedding
+   * is disabled.
+   */
   public boolean hasBacklog(long now) {
     return mayRefuse && backloggedIntervals > 1 && !isSilent(now);
   }
@@ -125,8 +139,10 @@ public final class AdmissionControl {
   }
 
   /**
-   * @param waited since the call was made
-   * @param sinceSent since it was last sent
+   * Records a reply, and evaluates the current interval if it is over.
+   *
+   * @param waited the time since the request was submitted
+   * @param sinceSent the time since the batch with the request was sent
    */
   public void answered(long waited, long sinceSent, long now) {
     if (isSilent(now)) {

@@ -35,7 +35,7 @@ final class CommandQueue {
     private InFlightRequest flight;
     private int count;
 
-    /** Kept until the earlier requests are answered. */
+    /** The response, which is held here until all earlier requests are answered. */
     private SessionResponse response;
   }
 
@@ -45,22 +45,31 @@ final class CommandQueue {
   private final long secret;
   private final long sessionTimeoutNanos;
 
-  /** All commands in order. One that has ended stays until the earlier ones have. */
+  /**
+   * The queued commands in order. A command that fails after it was sent keeps its place until the
+   * earlier ones are removed, because its index determines its sequence number.
+   */
   private final List<PendingOperation> calls = new ArrayList<>();
 
   private final Deque<Sent> sent = new ArrayDeque<>();
 
-  /** How many of the first calls have numbers, and how many are in {@link #sent}. */
+  /**
+   * How many commands at the head of the queue have been given a sequence number by being sent.
+   * After a rewind, this can exceed the number of commands in {@link #sent}.
+   */
   private int numbered;
 
   private int inFlight;
 
-  /** The number of the first call. */
+  /** The sequence number of the command at the head of the queue. */
   private long firstSequenceNumber;
 
   private long session = NO_SESSION;
 
-  /** The leader has heard of the session after this time. */
+  /**
+   * When the latest successful request was first sent. The leader has renewed the session at some
+   * later time.
+   */
   private long heardAt;
 
   private long sendAt;
@@ -114,7 +123,10 @@ final class CommandQueue {
     return added;
   }
 
-  /** How many of the first commands have ended. */
+  /**
+   * Returns how many of the commands ever added precede the oldest one that is still queued.
+   * Linearizable queries use this count to wait for earlier commands.
+   */
   long ended() {
     return calls.isEmpty() ? added : calls.get(0).afterCommands;
   }
@@ -142,7 +154,10 @@ final class CommandQueue {
     }
   }
 
-  /** An estimate: the newest command stands for all that are not sent. */
+  /**
+   * Estimates whether the unsent commands fill a request, assuming that all are as large as the
+   * newest.
+   */
   private boolean hasFullSize() {
     long each = calls.get(calls.size() - 1).call.body().remaining();
     return each * (calls.size() - inFlight) >= MAX_REQUEST_BYTES;
@@ -224,7 +239,8 @@ final class CommandQueue {
       sendAt = sender.now() + sender.backoffNanos();
     } else {
       if (batch.flight.attempts == 1) {
-        // The only copy of this request was refused.
+        // The request was sent only once and was refused, so this attempt cannot have run the
+        // commands.
         calls.subList(0, batch.count).forEach(it -> it.attempts--);
       }
       failAll(error, response.message());
@@ -259,8 +275,9 @@ final class CommandQueue {
   }
 
   /**
-   * The next request acknowledges the first commands that have timed out. After that they can no
-   * longer run, so they never run after a later one.
+   * Sheds load and fails the commands that have timed out. Failed commands at the head of the queue
+   * are removed, so that the next request acknowledges their sequence numbers. The leader can then
+   * no longer run them, which keeps them from running after a later command.
    */
   void expire(long now) {
     int ahead = numbered;

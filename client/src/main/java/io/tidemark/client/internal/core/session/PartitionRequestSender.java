@@ -48,7 +48,7 @@ final class PartitionRequestSender {
     private int broker;
     private long sentAt;
 
-    /** How often it was sent. */
+    /** The number of times that the request has been sent. */
     int attempts;
 
     private InFlightRequest(SessionRequest request, long now) {
@@ -95,12 +95,17 @@ final class PartitionRequestSender {
     }
   }
 
-  /** A broker does not know the topic. Requests go on, because its metadata may be old. */
+  /**
+   * Records that a broker does not know the topic, as the reason to report for timeouts. Requests
+   * continue, because that broker's metadata may be stale.
+   */
   void setMissing(String reason) {
     missing = reason;
   }
 
-  /** Also notes that the leader must be looked up, if there is none. */
+  /**
+   * Returns whether the partition has a leader, and otherwise marks the leader for a new lookup.
+   */
   boolean hasLeader() {
     suspects |= leader() == PartitionState.NO_LEADER;
     return leader() != PartitionState.NO_LEADER;
@@ -182,7 +187,8 @@ final class PartitionRequestSender {
     lastProblem = response.message();
     boolean isRead =
         request.kind().isLinearizableRead() || request.kind() == SessionRequest.Kind.READ_LOCAL;
-    // A read ends below its position only if the cluster has lost those records.
+    // A query is answered below the requested offset only if the cluster has lost those records.
+    // Move the client's position back then, so that later queries do not wait for them.
     boolean wasLost =
         isRead && response.position() < request.position() && request.position() == seen;
     if (!failed && (response.position() > seen || wasLost)) {
@@ -211,7 +217,10 @@ final class PartitionRequestSender {
     }
   }
 
-  /** Fails a call whose time is up, with the last known reason. Returns whether it has ended. */
+  /**
+   * Fails an operation that has timed out, with the last known problem as the reason. Returns
+   * whether the operation has a result.
+   */
   boolean expire(PendingOperation call, long now) {
     String problem = lastProblem;
     if (missing != null) {

@@ -12,10 +12,16 @@ final class PendingOperation {
   final SessionOperation call;
   private long deadline;
 
-  /** How many commands of its partition come before it; 0 for a read that does not wait. */
+  /**
+   * The number of commands that were queued for the partition before this operation; 0 for a query
+   * that does not wait for them.
+   */
   long afterCommands;
 
-  /** For a command: how many requests with it may have been run. */
+  /**
+   * How many attempts may have run this command. If there are any, a failure has an unknown
+   * outcome.
+   */
   int attempts;
 
   private boolean ended;
@@ -47,7 +53,10 @@ final class PendingOperation {
     }
   }
 
-  /** Refuses a call that is not sent, if the load demands it. Returns whether it has ended. */
+  /**
+   * Fails this unsent operation if admission control rejects it. Returns whether the operation has
+   * a result.
+   */
   boolean shed(AdmissionControl admission, int ahead, long now) {
     if (!ended && admission.refuses(ahead, deadline, call.timeoutNanos(), now)) {
       fail(ErrorCode.OVERLOADED, AdmissionControl.REASON);
@@ -55,14 +64,20 @@ final class PendingOperation {
     return ended;
   }
 
-  /** How long the leader may still start it. */
+  /**
+   * Returns the nanoseconds within which the leader must start this command, or 0 if nobody waits
+   * for the reply any more.
+   */
   long timeLeft(AdmissionControl admission, long now) {
     return ended || call.callback().isAbandoned()
         ? 0
         : admission.startBy(deadline, call.timeoutNanos(), now) - now;
   }
 
-  /** The leader has committed that this command never runs. */
+  /**
+   * Fails a command that the leader has skipped. That decision is committed, so the command is
+   * known never to run.
+   */
   void skipped(boolean isOverload) {
     attempts = 0;
     if (isOverload) {
@@ -77,7 +92,7 @@ final class PendingOperation {
     return now - deadline + call.timeoutNanos();
   }
 
-  /** Fails the call if its time is up. Returns whether it has ended. */
+  /** Fails the operation if it has timed out. Returns whether the operation has a result. */
   boolean expire(long now, String lastProblem) {
     if (!ended && now >= deadline) {
       fail(

@@ -31,7 +31,8 @@ final class ReadQueue {
   private static final int MAX_REQUEST_BYTES = 128 << 10;
   private static final long AVOID_NANOS = 1_000_000_000;
 
-  // Watches are sent in portions, so that a call never waits behind thousands of them.
+  // Watches are sent in bursts with pauses, so that a command or query does not queue behind
+  // thousands of them.
   private static final int WATCHES_AT_ONCE = 256;
   private static final long WATCH_PAUSE_NANOS = 20_000_000;
 
@@ -79,7 +80,10 @@ final class ReadQueue {
   }
 
   /**
-   * @param unended the index of the partition's first command that has not ended
+   * Sends the queries that are due.
+   *
+   * @param unended the index of the partition's oldest pending command. Linearizable queries that
+   *     were submitted after that command keep waiting
    */
   void send(long unended, long now) {
     while (now >= sendAt && isDue(unsent.peek(), unended)) {
@@ -111,7 +115,10 @@ final class ReadQueue {
     return call != null && call.afterCommands <= unended;
   }
 
-  /** A position that is ahead of the client's own must not hold up other reads. */
+  /**
+   * Removes the next batch from the queue. A batch has only queries with the same minimum offset,
+   * so that a query that waits for a higher offset does not delay the others.
+   */
   private List<PendingOperation> take(long unended) {
     List<PendingOperation> calls = new ArrayList<>(List.of(unsent.remove()));
     int room = Math.min(MAX_REQUEST_BYTES, sender.maxCallBytes());

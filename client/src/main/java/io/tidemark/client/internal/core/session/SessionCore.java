@@ -33,12 +33,12 @@ public final class SessionCore {
   private static final long IDLE_DESCRIBE_NANOS = 1_000 * MS;
   private static final long EXPIRY_NANOS = 50 * MS;
 
-  /** What the core wants done. No method may call the core. */
+  /** Performs the core's I/O. No method may call back into the core. */
   public interface Port {
-    /** Report the response, if one comes, with {@code answered}. */
+    /** Sends a request to a broker. Pass its response, if one arrives, to {@code answered}. */
     void send(int broker, long requestId, SessionRequest request);
 
-    /** Report the topic, if a broker answers, with {@code described}. */
+    /** Requests the topic's metadata. Pass the response, if one arrives, to {@code described}. */
     void describe();
 
     /** This client has seen all records of a partition below an offset. */
@@ -46,9 +46,10 @@ public final class SessionCore {
   }
 
   /**
-   * @param localBroker reads go to its replicas; −1 for none
-   * @param secret random; it keeps others from using this client's sessions
-   * @param sessionTimeoutNanos that of the brokers
+   * @param localBroker the broker on the client's own node, whose replicas are preferred for
+   *     queries; −1 for none
+   * @param secret a random value that keeps other clients from using this client's sessions
+   * @param sessionTimeoutNanos the time after which brokers expire an idle session
    */
   public record Setup(String topic, int localBroker, long secret, long sessionTimeoutNanos) {}
 
@@ -78,7 +79,10 @@ public final class SessionCore {
   private long now;
   private boolean isPaused;
 
-  /** In all queues; 0 until a call after the last flush needs it. */
+  /**
+   * The cached number of operations in all queues. Each flush resets it to 0, which forces a
+   * recount.
+   */
   private int queued;
 
   public SessionCore(Setup setup, Port port) {
@@ -86,13 +90,16 @@ public final class SessionCore {
     this.port = port;
   }
 
-  /** For simulations, before the first input. */
+  /** Replaces the batching limits in a simulation. Call this method before any other. */
   public SessionCore pacedBy(RoundPacerSettings limits) {
     pacing = limits;
     return this;
   }
 
-  /** Adds a call. Call {@link #flush} after the last one that is there now. */
+  /**
+   * Queues an operation without sending it. Call {@link #flush} after submitting all available
+   * operations, so that they are batched.
+   */
   public void submit(SessionOperation call, long at) {
     now = at;
     unroutedSince = unrouted.isEmpty() ? at : unroutedSince;
@@ -131,7 +138,9 @@ public final class SessionCore {
     }
   }
 
-  /** Counts one more call. */
+  /**
+   * Returns the number of operations in all queues, and then counts the one that is being added.
+   */
   private int countQueued() {
     if (queued == 0) {
       for (Partition partition : partitions) {
@@ -144,7 +153,10 @@ public final class SessionCore {
     return queued++;
   }
 
-  /** While it is paused, it starts no request with calls. Their time runs on. */
+  /**
+   * Pauses or resumes the sending of queued commands and queries. Their timeouts keep running
+   * during a pause.
+   */
   public void setPaused(boolean pauses) {
     isPaused = pauses;
   }
@@ -177,7 +189,10 @@ public final class SessionCore {
     }
   }
 
-  /** After {@link #flush}: when to call it again, far more exactly than a tick; or never. */
+  /**
+   * Returns when {@link #flush} must next be called to send a delayed batch, or the largest long if
+   * no batch is delayed. This needs a much more precise timer than the regular tick.
+   */
   public long nextDeadline() {
     long next = Long.MAX_VALUE;
     for (Partition partition : partitions) {
@@ -259,12 +274,18 @@ public final class SessionCore {
     }
   }
 
-  /** The cluster restores itself. The time of the calls that wait for the topic begins again. */
+  /**
+   * Restarts the timeouts of the operations that wait for the topic's metadata, because the cluster
+   * is being restored from a backup.
+   */
   public void restoring(long at) {
     unrouted.forEach(it -> it.restartTime(at));
   }
 
-  /** Call it every 20 ms while there are calls, and otherwise every second. */
+  /**
+   * Handles timeouts and retries. Call this method every 20 ms while operations are pending, and
+   * otherwise every second.
+   */
   public void timePassed(long at) {
     now = at;
     if (now >= expireAt) {
@@ -279,7 +300,6 @@ public final class SessionCore {
     flush(now);
   }
 
-  /** Fails all calls. */
   public void failAll(ErrorCode error, String reason) {
     unrouted.forEach(it -> it.fail(error, reason));
     unrouted.clear();

@@ -47,7 +47,10 @@ public record SessionOperation(
       return Delivery.DIRECT;
     }
 
-    /** Returns whether the caller has stopped waiting. The client's thread asks. */
+    /**
+     * Returns whether the caller has stopped waiting for the result. It is called on the client's
+     * thread.
+     */
     default boolean isAbandoned() {
       return false;
     }
