@@ -45,13 +45,16 @@ final class BackupBeforeTopicDeletion {
 
   private static final class PendingDeletion {
     /**
-     * The last stable offsets at the leaders' first answers. Later writes race with the deletion.
+     * The last stable offset that each leader first reported. Records written after that may be
+     * deleted without a backup.
      */
     final Map<PartitionId, Long> ends = new HashMap<>();
 
     final Set<PartitionId> uploaded = new HashSet<>();
 
-    /** Null while the last backup has all records. */
+    /**
+     * Polls the backup that was started for this deletion; null as long as no new backup is needed.
+     */
     Supplier<ControllerResponse> backup;
 
     String failure;
@@ -60,7 +63,7 @@ final class BackupBeforeTopicDeletion {
     boolean isDecided;
     long askedAt;
 
-    /** When an upload was last seen to be on its way. */
+    /** When the uploads last showed a sign of progress. */
     long progressAt;
   }
 
@@ -72,7 +75,7 @@ final class BackupBeforeTopicDeletion {
   private final Map<UUID, PendingDeletion> waiting = new HashMap<>();
 
   /**
-   * @param lastBackup returns null for none
+   * @param lastBackup supplies the newest complete backup, or null if none is known
    */
   BackupBeforeTopicDeletion(
       BackupPort port,
@@ -149,7 +152,8 @@ final class BackupBeforeTopicDeletion {
             if (answers.get(i).error() == ErrorCode.NONE) {
               answered(asked.get(i), answers.get(i), state);
             } else if (answers.get(i).error() == ErrorCode.REQUEST_TIMED_OUT) {
-              // The leader answers a later request, or it is replaced.
+              // A timeout does not count as a failure, because the leader will either answer a
+              // retry or be replaced.
               state.progressAt = port.nowMs();
             } else {
               state.failure = image.nameOf(asked.get(i)) + " is unavailable";
@@ -205,7 +209,10 @@ final class BackupBeforeTopicDeletion {
     }
   }
 
-  /** A backup also completes without a partition that was unavailable for a moment. */
+  /**
+   * Returns whether the last backup reused an older offset range for one of the topic's partitions,
+   * because it was unavailable. Such a backup may lack the topic's last records.
+   */
   private boolean hasOlderParts(PendingDeletion state) {
     BackupManifest last = lastBackup.get();
     return last != null && state.uploaded.stream().anyMatch(last.older()::containsKey);

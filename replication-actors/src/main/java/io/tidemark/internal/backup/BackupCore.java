@@ -52,13 +52,16 @@ public final class BackupCore {
 
   private static final int PAGE = 1_000;
 
-  /** A client that has not asked for so long is gone. */
+  /** A request is forgotten when its client has not polled for this long. */
   private static final long REQUEST_EXPIRY_MS = 60_000;
 
-  /** A client that waits asks more often than this. */
+  /**
+   * A client that has not polled for this long has probably stopped waiting, so its request is
+   * evicted first.
+   */
   private static final long SILENT_MS = 2_000;
 
-  /** A task's answer so far. */
+  /** Holds the response that a client currently gets when it polls a task. */
   private static final class TaskProgress {
     private ControllerResponse answer =
         BackupResponses.running(new BackupProgress("listing the backups", 0, 0));
@@ -75,12 +78,13 @@ public final class BackupCore {
   private final StartupRestore startupRestore;
   private final Map<UUID, TaskRequest> requests = new LinkedHashMap<>();
 
-  /** The checks that run or wait. An equal check joins them. */
+  /** The running and queued verifications. Requests for an equal task share one verification. */
   private final Map<BackupTask, TaskProgress> verifications = new LinkedHashMap<>();
 
   /**
-   * The stores that are being listed, each with its next listing if a call waits for one. A listing
-   * that has begun may lack a backup that a new caller has just taken.
+   * The URLs of the stores that are being listed, each with the listing queued behind it, if any. A
+   * new client cannot share the running listing, which may miss a backup that the client has just
+   * taken.
    */
   private final Map<String, Optional<TaskProgress>> listings = new LinkedHashMap<>();
 
@@ -140,7 +144,10 @@ public final class BackupCore {
         Collections.min(requests.entrySet(), Map.Entry.comparingByValue(order)).getKey());
   }
 
-  /** Returns null if too many stores are being read. */
+  /**
+   * Starts or joins a task, and returns a supplier of its current response. Returns null if too
+   * many stores are being read.
+   */
   private Supplier<ControllerResponse> start(BackupTask task) {
     if (task.kind() == BackupTask.Kind.TAKE) {
       return continuousBackup.take();
@@ -237,7 +244,8 @@ public final class BackupCore {
   public void step() {
     rounds.endRounds();
     requests.values().removeIf(it -> port.nowMs() - it.askedAt() > REQUEST_EXPIRY_MS);
-    // A check or a restore must not begin with a backup that is being deleted.
+    // Wait while old backups are being deleted, so that a verification or restore does not select
+    // one of them.
     if (!continuousBackup.isExpiring()) {
       while (!afterExpiry.isEmpty()) {
         afterExpiry.remove().run();

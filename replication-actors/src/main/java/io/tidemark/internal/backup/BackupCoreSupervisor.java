@@ -34,13 +34,16 @@ public final class BackupCoreSupervisor {
   private final BackupPort port;
   private final Consumer<RuntimeException> faults;
 
-  /** Null during the pause after a fault. */
+  /** The current instance; null before the first input and during the pause after an exception. */
   private BackupCore core;
 
   private long run;
   private long resumeAt = Long.MIN_VALUE;
 
-  /** The requests that may have caused the last fault. They must not start again. */
+  /**
+   * The IDs of the requests that were open at the last exception. Their retries fail, so that they
+   * cannot crash the new instance too.
+   */
   private Set<UUID> failedCalls = Set.of();
 
   private ControllerResponse failure;
@@ -52,13 +55,18 @@ public final class BackupCoreSupervisor {
     this.faults = faults;
   }
 
-  /** Binds a callback of the port to the present run. */
+  /**
+   * Wraps a callback so that it is ignored if the current instance has been discarded by the time
+   * it runs.
+   */
   public <T> Consumer<T> bound(Consumer<T> callback) {
     long own = run;
     return result -> input(own, () -> callback.accept(result));
   }
 
-  /** The ID with which the port sends a request of the present run. */
+  /**
+   * Returns the request ID to send, which combines the run number with the core's own request ID.
+   */
   public long sentId(long requestId) {
     return (run << ID_BITS) + requestId;
   }
@@ -83,7 +91,10 @@ public final class BackupCoreSupervisor {
     }
   }
 
-  /** Call it after each other input, and every 100 ms unless it is idle. */
+  /**
+   * Starts the work that is due. Call this after every input, and every 100 ms unless the core is
+   * idle.
+   */
   public void step() {
     input(run, () -> core.step());
   }

@@ -39,7 +39,7 @@ final class BackupVerification {
   private final Map<String, ArchiveListing> listings = new HashMap<>();
   private final Map<String, LogRange> lastRanges = new HashMap<>();
 
-  /** Each with the first offset that a backup needs. */
+  /** The objects to read, each with the lowest offset that some backup needs from it. */
   private final Map<RequiredObject, Long> needed = new HashMap<>();
 
   private final Map<String, Deque<ObjectName>> unread = new LinkedHashMap<>();
@@ -49,7 +49,7 @@ final class BackupVerification {
   private long objects;
   private long bytes;
 
-  /** Blocks, and returns whether the check has ended. */
+  /** Performs the next blocking step, and returns whether the verification has finished. */
   boolean step(BackupCatalog catalog, ObjectPrefetcher.Threads threads) {
     if (backups == null) {
       backups = catalog.list();

@@ -36,7 +36,10 @@ public record BackupCatalog(ObjectStore store) {
       Pattern.compile(ID + "/\\w+/(\\d{18})-(0|[1-9]\\d{0,17})");
   private static final Pattern PARTITION = Pattern.compile(ID + "/" + ID + "-(\\d{1,9})/");
 
-  /** A larger manifest is only read after its size has been checked. */
+  /**
+   * The size of the first read of a manifest. The rest of a larger manifest is read only after
+   * checking the size limit, so that it cannot exhaust the heap.
+   */
   private static final int USUAL_MANIFEST_BYTES = 1 << 20;
 
   private static final String TOO_LARGE =

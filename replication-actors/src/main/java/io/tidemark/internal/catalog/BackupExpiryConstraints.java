@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
   private static final Pattern PIN = Pattern.compile(".*_(\\d{1,18})_(\\d{1,18})");
 
-  /** A pin that was not renewed for so long belongs to a cluster that is gone. */
+  /** A pin that has not been renewed for this long is considered abandoned, and is deleted. */
   private static final long ABANDONED_MS = 86_400_000;
 
   private List<String> list(String folder) {
@@ -56,7 +56,8 @@ public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
   }
 
   /**
-   * The lowest ID that a restore reads; {@link Long#MAX_VALUE} for none. Deletes abandoned pins.
+   * Returns the lowest pinned backup ID, or {@link Long#MAX_VALUE} if there is none. Also deletes
+   * abandoned pins.
    */
   public long pinnedFrom(Backup newest) {
     long lowest = Long.MAX_VALUE;

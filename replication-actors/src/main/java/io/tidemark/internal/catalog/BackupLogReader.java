@@ -40,8 +40,8 @@ import java.util.function.Supplier;
 public final class BackupLogReader {
 
   /**
-   * A copy of a topic has producer IDs with this bit, which no running producer has. Otherwise a
-   * producer's first batches in the copy would count as retries.
+   * Set in the producer IDs of a topic that is restored under a new name. No running producer's ID
+   * has this bit, so a producer's first writes to the new topic are not mistaken for duplicates.
    */
   private static final long COPIED_PRODUCER = 1L << 39;
 
@@ -59,7 +59,8 @@ public final class BackupLogReader {
   private final RangePrefetcher largeObjects;
 
   /**
-   * @param partition as the restored cluster names it
+   * @param partition the partition's ID in the restored cluster, which may differ from its ID in
+   *     the backup
    */
   public BackupLogReader(
       BackupCatalogProvider catalogs, RestoreState restore, PartitionId partition) {
@@ -79,7 +80,7 @@ public final class BackupLogReader {
     largeObjects.stop();
   }
 
-  /** The same partition in the backup. */
+  /** Returns the ID that a restored partition has in the backup. */
   public static PartitionId sourceOf(
       PartitionId partition, RestoreState restore, BackupManifest manifest) {
     return restore.whole()
@@ -117,7 +118,8 @@ public final class BackupLogReader {
     PartitionId source = sourceOf(partition, restore, manifest);
     backedUpRange = manifest.partitions().get(source);
     folder = catalogs.at(restore.url()).folder(manifest.backup().clusterId(), source);
-    // The base is chosen once, because the parts of two bases must not be mixed.
+    // When listing again, stay with the same compacted version (base) of the log, because the parts
+    // of two versions must not be mixed.
     List<ObjectName> names =
         ArchiveListing.list(folder).names().stream()
             .filter(it -> cover == null || it.base() == null || it.base().equals(cover.base()))
@@ -129,13 +131,15 @@ public final class BackupLogReader {
     if (!found.isComplete()) {
       throw folder.lacks(found.firstMissingFrom(found.start()));
     }
-    // A later trailer may know how a transaction ended that is open in the backup.
+    // Only objects up to the last stable offset stay in the store. A later object's trailer may
+    // record the outcome of a transaction that is still open in the backup.
     boolean tiers =
         staysTiered(source.topicId(), restore, manifest) && found.cleanedHighWatermark() == 0;
     List<ObjectName> stable = tiers ? found.upTo(backedUpRange.stable()) : List.of();
     int count = stable.size();
-    // A new follower takes its log's start from the last trailer. One that was written after the
-    // backup may know of a later deletion.
+    // A new follower takes its log start offset from the last remote object's trailer. Exclude
+    // objects whose trailers reflect a deletion after the backup, which would hide restored
+    // records.
     while (count > 0 && startIn(stable.get(count - 1)) > found.start()) {
       count--;
     }
@@ -198,7 +202,10 @@ public final class BackupLogReader {
     return appended(checked.good());
   }
 
-  /** One range of a large object, or as many small objects. They share one write to the disk. */
+  /**
+   * Reads one range of a large object, or small objects up to the same total size, so that they can
+   * be written to disk together.
+   */
   private List<RecordBatch> read(long from) {
     List<ObjectName> small = smallObjectsAt(from);
     if (small.isEmpty()) {
@@ -216,7 +223,8 @@ public final class BackupLogReader {
         next = name.end();
       }
     } catch (ObjectStoreException e) {
-      // The next event begins with that object. So a store that often fails still delivers.
+      // Return the batches read so far, so that the restore progresses even if the store fails
+      // often. The next read retries the failed object.
       if (batches.isEmpty()) {
         throw e;
       }

@@ -105,7 +105,10 @@ public record BackupManifest(
     return LeaderEpochs.of(entries);
   }
 
-  /** A checksum of all that follows, the version, and the fields. */
+  /**
+   * Serializes the manifest as a checksum of the remaining bytes, the format version, and the
+   * fields.
+   */
   ByteBuffer encode() {
     ByteBuffer snapshot = MetadataSnapshotCodec.of(metadata);
     int bytes = Integer.BYTES + HEAD_BYTES + snapshot.remaining();
@@ -133,7 +136,8 @@ public record BackupManifest(
     }
     int checksum = in.getInt();
     if (checksum != checksumOf(in)) {
-      // Earlier builds left the last four bytes out. Do not report their backups as damaged.
+      // Earlier builds omitted the last four bytes from the checksum. Report their backups as an
+      // older format rather than as corrupt.
       if (checksum == checksumOf(in.slice(0, in.limit() - Integer.BYTES))) {
         throw new OlderBackupFormatException("an older kind of checksum");
       }
@@ -146,7 +150,7 @@ public record BackupManifest(
     }
     Backup backup = new Backup(uuid(in), in.getLong(), in.getLong());
     ByteBuffer snapshot = bytes(in);
-    // Decompression would get around the limit on a manifest's size.
+    // Reject compressed metadata, which could expand far beyond the limit on a manifest's size.
     if (RecordBatches.list(snapshot).stream()
         .anyMatch(it -> it.compression() != Compression.NONE)) {
       throw new IllegalArgumentException("its metadata is compressed");

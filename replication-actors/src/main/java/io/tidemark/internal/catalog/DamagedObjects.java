@@ -25,8 +25,8 @@ public record DamagedObjects(ObjectStore store, UUID cluster) {
   }
 
   /**
-   * Reads the object with this full name, and notes or forgets its damage. Returns whether it is
-   * damaged.
+   * Reads the object with this full name, and adds it to or removes it from the list accordingly.
+   * Returns whether it is corrupt.
    */
   public boolean check(String object) {
     int split = object.lastIndexOf('/') + 1;
@@ -53,14 +53,16 @@ public record DamagedObjects(ObjectStore store, UUID cluster) {
     }
   }
 
-  /** The full names of the noted objects. */
+  /** Returns the full names of the objects that are listed as corrupt. */
   public List<String> list() {
     return store.list(path(), "", MAX_LISTED).stream()
         .map(it -> cluster + "/" + it.substring(path().length()))
         .toList();
   }
 
-  /** Deletes the object if one more read finds it damaged. Returns whether it has. */
+  /**
+   * Reads the object again, and deletes it if it is still corrupt. Returns whether it was deleted.
+   */
   public boolean delete(String object) {
     boolean isDamaged = check(object);
     if (isDamaged) {

@@ -83,7 +83,8 @@ public final class FencedObjectStore implements ObjectStore {
 
   private void requireWriter() {
     if (!isAdmitted() && !isFenced()) {
-      // If the store does not work, its error says more, and comes at once.
+      // Probe the store before waiting, so that a broken store fails at once with its own, more
+      // useful error.
       folder().list();
       host.await(() -> isAdmitted() || isFenced());
     }

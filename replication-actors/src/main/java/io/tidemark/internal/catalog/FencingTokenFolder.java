@@ -36,7 +36,7 @@ public record FencingTokenFolder(ObjectStore store, UUID cluster) {
    * @param notes the names of the claims and rival notes
    */
   public record Listing(List<FencingToken> tokens, List<String> notes) {
-    /** Null in a folder without an owner. */
+    /** Returns the highest fencing token, or null if the folder has no owner. */
     public FencingToken top() {
       return tokens.isEmpty() ? null : tokens.get(tokens.size() - 1);
     }

@@ -92,7 +92,7 @@ final class ActiveController {
   private MetadataImage latest;
   private long highWatermark;
 
-  /** The end of the last records that {@link #heal} has appended. */
+  /** The metadata log's end offset after the most recent records that self-healing appended. */
   private long healedAt;
 
   ActiveController(
@@ -154,7 +154,8 @@ final class ActiveController {
     }
     append(changes, effects);
     Reply reply = new Reply(requested.token(), response);
-    // A failed decision may have noted an offset that it has not appended.
+    // Cap the offset at the log end. A decision that threw may have recorded an offset for records
+    // that were then discarded, and the reply must not wait for those.
     if (Math.min(dependsOn(requested.request()), latest.nextOffset()) <= highWatermark) {
       effects.add(reply);
     } else {
@@ -217,7 +218,10 @@ final class ActiveController {
     append(changes, effects);
   }
 
-  /** Waits while earlier records are not committed, so that a slow quorum gets no extra work. */
+  /**
+   * Runs self-healing, unless the records of its previous run are still uncommitted. A slow quorum
+   * thus gets no extra work.
+   */
   void heal(ControllerInput.Heal input, long nowNanos, List<ControllerEffect> effects) {
     clocks.setVoters(input.voters().size());
     if (highWatermark >= healedAt) {
@@ -240,7 +244,10 @@ final class ActiveController {
     uncleanElections.reported(report);
   }
 
-  /** The record contains no metadata, but uses an offset. */
+  /**
+   * Advances the latest image past a record that the quorum appended itself. Such a record changes
+   * no metadata, but occupies an offset.
+   */
   void controlRecordAppended(long offset) {
     latest = latest.apply(offset, new LeaderStarted(-1, epoch));
   }
@@ -376,8 +383,9 @@ final class ActiveController {
   }
 
   /**
-   * A heartbeat's answer depends only on its own broker. Any other answer may depend on all earlier
-   * records.
+   * Returns the offset that the high watermark must reach before the request is answered. A
+   * heartbeat's response depends only on the records about its own broker. Any other response may
+   * depend on all earlier records.
    */
   private long dependsOn(ControllerRequest request) {
     return request instanceof Heartbeat heartbeat
@@ -388,7 +396,8 @@ final class ActiveController {
   private void append(MetadataBatchBuilder changes, List<ControllerEffect> effects) {
     if (!changes.isEmpty()) {
       if (!latest.versions().allowsAllOf(changes.records())) {
-        // Older nodes could never read the log again.
+        // A record above the cluster's feature level would make the metadata log permanently
+        // unreadable for nodes that run an older release.
         throw new IllegalStateException(
             "%s is too low for %s".formatted(latest.versions().level(), changes.records()));
       }

@@ -13,7 +13,7 @@ import java.util.function.ToDoubleFunction;
  * that monitoring can warn before the controller rejects requests.
  */
 public final class ClusterLimits {
-  /** By name: how much of it is used, from 0 to 1. */
+  /** For each limit's name, a function that returns the used fraction of the limit, from 0 to 1. */
   public static final Map<String, ToDoubleFunction<MetadataImage>> RATIOS =
       Map.of(
           "partitions",

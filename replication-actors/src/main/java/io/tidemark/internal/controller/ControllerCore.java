@@ -42,13 +42,13 @@ public final class ControllerCore {
   }
 
   /**
-   * @param build what this node runs
+   * @param build this node's release and the feature levels that it supports
    */
   public ControllerCore(ControllerSettings settings, BuildVersion build) {
     this(settings, build, ReassignmentPlanner::plan);
   }
 
-  /** Tests pass planners with mistakes. */
+  /** Lets tests substitute a deliberately faulty reassignment planner. */
   ControllerCore(
       ControllerSettings settings,
       BuildVersion build,
@@ -95,7 +95,9 @@ public final class ControllerCore {
     return effects;
   }
 
-  /** Returns whether a broker is fenced by that time, unless it sends a heartbeat. */
+  /**
+   * Returns whether some broker's session will expire by the given time if no heartbeat arrives.
+   */
   public boolean fencesBy(long nanos) {
     return active != null && active.fencesBy(nanos);
   }

@@ -26,7 +26,7 @@ public record ControllerSettings(
     Map<String, String> topicDefaults,
     HealingSettings healing,
     Duration raiseFeatureLevelAfter) {
-  /** Longer than any controller runs. */
+  /** A delay so long that it never elapses in practice. */
   public static final Duration NEVER = Duration.ofDays(36_500);
 
   public static final ControllerSettings DEFAULT =
@@ -45,7 +45,7 @@ public record ControllerSettings(
     }
   }
 
-  /** With the default settings for healing and for the feature level. */
+  /** Uses the default healing settings, and never raises the feature level automatically. */
   public ControllerSettings(
       Duration sessionTimeout,
       int maxPendingReplies,

@@ -61,7 +61,8 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   public record StoredRecord<R>(long offset, int batchEpoch, R record) {}
 
   /**
-   * @param after the number of records that must be committed first
+   * @param after how many queued writes, counted from the coordinator's start, must be committed
+   *     before the action runs
    */
   private record Deferred(long after, Runnable action) {}
 
@@ -71,7 +72,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private record Unwritten<R>(long cause, Supplier<List<R>> records) {}
 
   /**
-   * @param written the number of records that are committed with it
+   * @param written how many queued writes are committed in total once this append is committed
    */
   private record InFlight<R>(List<R> records, long written) {}
 
@@ -137,20 +138,26 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private final Deque<InFlight<R>> inFlight = new ArrayDeque<>();
   private long retryAt = Long.MAX_VALUE;
 
-  /** Null if the state counts its memory itself. */
+  /**
+   * The account that is charged for the shard's heap usage; null if the shard does its own
+   * accounting.
+   */
   private MemoryAccount memory;
 
   private long countAt = Long.MIN_VALUE;
 
-  /** The token of the request whose work runs now. An exception leaves it set. */
+  /**
+   * The token of the request that is being processed. It deliberately stays set after an exception,
+   * to identify the request that caused it.
+   */
   private long currentToken = NO_REQUEST;
 
-  /** The token of the request behind each record in flight. */
+  /** For each record in flight, the token of the request that added it. */
   private final IdentityHashMap<R, Long> causes = new IdentityHashMap<>();
 
   /**
-   * Total number of records added to {@link #unwritten}, how many of them were written, and how
-   * many are committed.
+   * The total number of writes added to {@link #unwritten}. The next two fields count how many of
+   * them have been appended and committed.
    */
   private long enqueued;
 
@@ -185,12 +192,15 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     return epoch;
   }
 
-  /** Returns whether it has written only its first record so far. */
+  /** Returns whether the coordinator is still waiting for its first record to be committed. */
   public boolean isStarting() {
     return phase == Phase.STARTING;
   }
 
-  /** The oldest append is committed in this epoch, beginning at this offset. */
+  /**
+   * Handles the confirmation that the oldest append in flight was committed in this leader epoch,
+   * starting at the given offset.
+   */
   public List<CoordinatorEffect<A, R>> appended(long baseOffset) {
     InFlight<R> oldest = inFlight.poll();
     if (phase == Phase.STARTING) {
@@ -206,7 +216,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     return finish();
   }
 
-  /** See {@link CoordinatorShard#pacesAppends}. */
+  /** Appends the next batch of queued records; see {@link CoordinatorShard#pacesAppends}. */
   public List<CoordinatorEffect<A, R>> appendNext() {
     append();
     return finish();
@@ -231,7 +241,8 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
       return List.of();
     }
     for (StoredRecord<R> stored : records) {
-      // A record that was created for another epoch than its batch's is based on outdated state.
+      // Skip a record that an earlier coordinator created but that was appended in a later leader
+      // epoch, because it is based on outdated state.
       if (stored.record().epoch() == stored.batchEpoch() && stored.offset() < firstOffset) {
         rewriter.written(stored.record());
         shard.load(stored.record());
@@ -284,7 +295,10 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     currentToken = outer;
   }
 
-  /** After an exception: the token of the request that has caused it; −1 for none. */
+  /**
+   * Returns the token of the request that caused the exception just thrown, or −1 if no request
+   * did.
+   */
   long failedToken() {
     return currentToken;
   }
@@ -323,21 +337,25 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     shard.restoreChanged(restore);
   }
 
-  /** See {@link CoordinatorShard#nodeFenced}. While the log is loaded, the nodes are kept. */
+  /**
+   * Passes fenced nodes to {@link CoordinatorShard#nodeFenced}. They are queued until the log has
+   * been replayed.
+   */
   public List<CoordinatorEffect<A, R>> nodesFenced(List<NodeTag> nodes) {
     fenced.removeAll(nodes);
     fenced.addAll(nodes);
     return finish();
   }
 
-  /** Sets all existing topics by name. */
+  /** Gives the shard all topics that now exist, keyed by name. */
   public List<CoordinatorEffect<A, R>> topicsChanged(Map<String, TopicIdAndPartitionCount> topics) {
     shard.topicsChanged(topics);
     return finish();
   }
 
   /**
-   * @param wallClockMs the agreed time in ms since the epoch; −1 while it is unknown
+   * @param wallClockMs the wall-clock time on which the nodes agree, in ms since 1970; −1 while it
+   *     is unknown
    */
   public List<CoordinatorEffect<A, R>> timePassed(long now, long wallClockMs) {
     if (memory != null && now >= countAt) {
@@ -391,7 +409,8 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private void append() {
     rewriter.nextBatch(shard.keys());
     List<R> records = new ArrayList<>();
-    // The rewrite gets half of each batch, so that it finishes under any load.
+    // Reserve half of each batch for rewriting the state, so that heavy load cannot starve the
+    // rewrite and keep old records from being deleted.
     int bytes = rewriteUpTo(settings.appendBytes() / 2, records);
     while (!unwritten.isEmpty()
         && !rewriter.isWithinKey()

@@ -26,7 +26,7 @@ public interface CoordinatorCore {
   List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image);
 
   /**
-   * @param answer gets exactly one answer
+   * @param answer called exactly once, with the response
    */
   List<CoordinatorRuntimeEffect> asked(Request<?> request, Consumer<Response> answer);
 
@@ -34,10 +34,16 @@ public interface CoordinatorCore {
 
   List<CoordinatorRuntimeEffect> timePassed();
 
-  /** Call {@link #timePassed} within this time; 0 when the core is idle. */
+  /**
+   * Returns the longest allowed delay before the next call of {@link #timePassed}, or 0 if the core
+   * is idle.
+   */
   int tickMs();
 
-  /** Call {@link #deadlineReached} at this time, far more exactly than a tick; or never. */
+  /**
+   * Returns when {@link #deadlineReached} must be called, for work that needs more precise timing
+   * than ticks provide. {@code Long.MAX_VALUE} means that there is no deadline.
+   */
   default long nextDeadline() {
     return Long.MAX_VALUE;
   }
@@ -48,13 +54,14 @@ public interface CoordinatorCore {
   }
 
   /**
-   * Saves what speeds up the node's next start, and then runs {@code done}. The core keeps working.
+   * Saves any state that speeds up the node's next start, and then runs {@code done}. The core
+   * keeps working.
    */
   default List<CoordinatorRuntimeEffect> prepareStop(Runnable done) {
     done.run();
     return List.of();
   }
 
-  /** Refuses the requests that wait. */
+  /** Stops the core, and rejects all pending requests. */
   void stop();
 }

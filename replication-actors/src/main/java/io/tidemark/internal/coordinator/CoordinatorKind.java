@@ -27,14 +27,15 @@ public interface CoordinatorKind<Q, A, R extends CoordinatorRecord> {
   /**
    * Passes a request on if it is for a coordinator of this kind on this broker.
    *
-   * @param to takes the request in the state machine's terms
-   * @return whether it was passed on; if not, neither callback was called
+   * @param to receives the request and its callback, converted to this kind's own types
+   * @return whether the request was passed on; if not, neither callback was called
    */
   boolean route(Request<?> request, Consumer<Response> answer, BiConsumer<Q, Consumer<A>> to);
 
   /**
-   * How a request gets to its coordinator on whichever broker: the function wraps it for the leader
-   * of a partition of {@link #topic}. Empty when this kind does not take the request in this way.
+   * Returns a function that wraps the request for the leader of the responsible partition of {@link
+   * #topic}, so that it can reach a coordinator on any broker. Empty if this kind does not forward
+   * such requests.
    */
   default Optional<Function<TopicImage, ReplicaRequest<?>>> addressing(Request<?> request) {
     return Optional.empty();
@@ -48,7 +49,10 @@ public interface CoordinatorKind<Q, A, R extends CoordinatorRecord> {
    */
   Coordinator<Q, A, R> create(PartitionId partition, int leaderEpoch, int maxBatchBytes);
 
-  /** Returns whether its coordinators may act on this time. */
+  /**
+   * Returns whether the cluster's agreed wall-clock time is reliable enough for this kind's
+   * coordinators to act on.
+   */
   default boolean believes(AgreedTime time) {
     return time.isKnown();
   }

@@ -37,7 +37,10 @@ public interface CoordinatorLog<R> {
    */
   <T extends Response> void ask(Request<T> request, Consumer<T> answer);
 
-  /** Marks later work as a part of the current request, which then fails if the work throws. */
+  /**
+   * Wraps deferred work so that it is attributed to the current request. If the work throws, that
+   * request fails.
+   */
   default Runnable ofThisRequest(Runnable work) {
     return work;
   }
@@ -45,7 +48,10 @@ public interface CoordinatorLog<R> {
   /** Logs a warning for the operator. */
   void warn(String message);
 
-  /** Call it before the state grows. Returns null, or why the node has no memory for that. */
+  /**
+   * Reserves heap before the state grows. Returns null on success, or the reason why the node has
+   * no memory left.
+   */
   default String reserve(long heapBytes) {
     return null;
   }

@@ -23,7 +23,9 @@ final class CoordinatorLogRewriter<R> {
   private final long minBytes;
   private final Deque<String> remainingKeys = new ArrayDeque<>();
 
-  /** The records of one key may need more than one batch. */
+  /**
+   * The unwritten records of the key that is being rewritten, which may need more than one batch.
+   */
   private final Deque<R> remainingRecordsOfKey = new ArrayDeque<>();
 
   /** Number of bytes since the last rewrite's cut-off. */
@@ -48,7 +50,8 @@ final class CoordinatorLogRewriter<R> {
   }
 
   /**
-   * The next batch is being created, and all earlier ones are committed.
+   * Starts a rewrite if one is due. Call this before building a batch, when all earlier batches are
+   * committed.
    *
    * @param keys all existing keys
    */
@@ -64,7 +67,10 @@ final class CoordinatorLogRewriter<R> {
     return !remainingKeys.isEmpty() || isWithinKey();
   }
 
-  /** Returns whether records of a key remain. No newer record may overtake them. */
+  /**
+   * Returns whether a key is only partly rewritten. Newer records must wait, or the key's
+   * remaining, older records would overwrite them on replay.
+   */
   boolean isWithinKey() {
     return !remainingRecordsOfKey.isEmpty();
   }

@@ -46,13 +46,16 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
 
   private static final int FETCH_BYTES = 1 << 20;
 
-  /** At least what a batch adds to a record's value. */
+  /** An upper bound on the bytes that a record needs in a batch in addition to its value. */
   private static final int RECORD_OVERHEAD_BYTES = 32;
 
   private static final long RETRY_NANOS = 100_000_000;
   private static final long UNREADABLE_RETRY_NANOS = 5_000_000_000L;
 
-  /** After an exception that no request has caused, and that may thus come again. */
+  /**
+   * The delay before a restart after an exception that no request caused, and that may therefore
+   * recur at once.
+   */
   private static final long FAULT_PAUSE_NANOS = 1_000_000_000;
 
   private final PartitionId id;
@@ -141,7 +144,8 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
       }
     } else if ((response.error() == ErrorCode.NOT_ENOUGH_REPLICAS && firstOffset < 0)
         || core.isStarting()) {
-      // Either nothing was written, or a second write does no harm.
+      // Retrying is safe: either nothing was written, or this is the coordinator's first record,
+      // which changes no state.
       core.appendRefused(sender.now);
     } else {
       if (response.error() == ErrorCode.MESSAGE_TOO_LARGE) {
@@ -243,8 +247,9 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   }
 
   /**
-   * The shard may be half changed, so nothing more of it is written, and the next one loads the
-   * log. The request that has caused the exception fails, and all others are retried.
+   * Stops the coordinator after an exception without writing anything more, because its state may
+   * be partly updated. The request that caused the exception fails, and all others get a retriable
+   * error.
    */
   private void failed(RuntimeException cause) {
     sender.fault(kind.topic(), cause);

@@ -40,8 +40,8 @@ public final class CoordinatorRequestSender {
   private static final long TIMEOUT_NANOS = 25_000_000_000L;
 
   /**
-   * @param leader the state of the receiver's partition; null for a call that does not go to a
-   *     leader
+   * @param leader the partition's state when the request was sent to its leader; null if the
+   *     request is not addressed to a leader
    */
   private record PendingRequest(
       Request<?> request, Consumer<Response> answer, PartitionState leader) {}
@@ -65,18 +65,25 @@ public final class CoordinatorRequestSender {
       int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId) {
     this.self = self;
     this.kinds = List.copyOf(kinds);
-    // A call to the log cannot be refused. The callers limit the requests that cause calls.
+    // Set no limit, because a coordinator's log reads and writes must never be rejected. The
+    // callers bound the client requests that cause them.
     this.inFlight =
         new InFlightRequests<>(new RequestIdGenerator(firstRequestId), Integer.MAX_VALUE);
   }
 
-  /** Asks the replica that stores a coordinator's log. No message to it is lost. */
+  /**
+   * Sends a request to the local replica that stores a coordinator's log. It needs no timeout,
+   * because local messages are not lost.
+   */
   public <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
     long id = inFlight.add(new PendingRequest(request, ofAny(answer), null), NEVER).id();
     effects.add(new CoordinatorRuntimeEffect.Send(id, self, request));
   }
 
-  /** Asks one broker's replica, whether it leads or not. A lost message ends in a timeout. */
+  /**
+   * Sends a request to one broker's replica, whether or not it is the leader. The request is not
+   * retried, so a lost message results in a timeout.
+   */
   public <A extends ReplicaResponse> void askOnce(
       int broker, ReplicaRequest<A> request, Consumer<A> answer) {
     long id =
@@ -85,7 +92,8 @@ public final class CoordinatorRequestSender {
   }
 
   /**
-   * Asks the controller, a partition's leader or another coordinator. It must be safe to repeat.
+   * Sends a request to the controller, a partition's leader or another coordinator. The request is
+   * retried, so it must be idempotent.
    */
   public <A extends Response> void ask(Request<A> request, Consumer<A> answer) {
     if (request instanceof ControllerRequest) {
@@ -112,7 +120,10 @@ public final class CoordinatorRequestSender {
                 id, call.value().leader().leader(), (ReplicaRequest<?>) request));
   }
 
-  /** Null while the coordinators' topic does not exist. */
+  /**
+   * Wraps a request for the partition of its coordinator. Returns null if the coordinator's
+   * internal topic does not exist yet.
+   */
   private ReplicaRequest<?> toCoordinator(Request<?> request) {
     for (CoordinatorKind<?, ?, ?> kind : kinds) {
       Optional<Function<TopicImage, ReplicaRequest<?>>> addressing = kind.addressing(request);
@@ -140,7 +151,10 @@ public final class CoordinatorRequestSender {
     }
   }
 
-  /** Ends the calls whose time is up or whose receiver no longer leads, and repeats late ones. */
+  /**
+   * Fails the requests that have timed out or whose partition has a new leader epoch, and resends
+   * those that are due for a retry.
+   */
   public void failLostCalls() {
     inFlight.forEach(
         call -> {
@@ -169,7 +183,10 @@ public final class CoordinatorRequestSender {
     inFlight.forEach(this::fail);
   }
 
-  /** Runs work on another thread. Its result comes back like an answer. */
+  /**
+   * Runs blocking work on another thread, and passes the result to {@code then} on the actor's
+   * thread.
+   */
   @SuppressWarnings("unchecked")
   public <T> void offload(Supplier<T> work, Consumer<T> then) {
     Consumer<Response> answer = done -> then.accept((T) ((Offloaded) done).result());
@@ -177,14 +194,17 @@ public final class CoordinatorRequestSender {
     effects.add(new CoordinatorRuntimeEffect.Offload(id, () -> new Offloaded(work.get())));
   }
 
-  /** Runs work after this input. The tasks that it posts come back like answers. */
+  /**
+   * Starts work after the current input has been handled. The work gets an executor through which
+   * any thread can run tasks on the actor's thread.
+   */
   public void launch(Consumer<Consumer<Runnable>> work) {
     effects.add(
         new CoordinatorRuntimeEffect.Launch(
             LAUNCHED, answer -> work.accept(task -> answer.accept(new Offloaded(task)))));
   }
 
-  /** Continues after the inputs that already wait. */
+  /** Runs the action after the messages that are already in the actor's mailbox. */
   public void yieldThen(Runnable then) {
     long id = inFlight.add(new PendingRequest(null, done -> then.run(), null), NEVER).id();
     effects.add(new CoordinatorRuntimeEffect.Yield(id, new Offloaded(null)));
@@ -212,7 +232,7 @@ public final class CoordinatorRequestSender {
   }
 
   /**
-   * @param topic the log of the coordinator or the standby
+   * @param topic the topic that stores the state of the failed coordinator or standby
    */
   public void fault(String topic, RuntimeException cause) {
     effects.add(new CoordinatorRuntimeEffect.Fault(topic, cause));

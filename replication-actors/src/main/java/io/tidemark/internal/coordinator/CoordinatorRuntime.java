@@ -24,14 +24,14 @@ public final class CoordinatorRuntime implements CoordinatorCore {
   private final List<CoordinatorSet<?, ?, ?>> sets = new ArrayList<>();
 
   /**
-   * @param kinds each one with a topic of its own
-   * @param firstRequestId higher than all earlier request IDs of this process
+   * @param kinds the kinds of coordinators to run, each of which needs its own topic
+   * @param firstRequestId must be higher than all earlier request IDs of this process
    */
   public CoordinatorRuntime(int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId) {
     this(self, kinds, firstRequestId, MemoryBudget.unlimited());
   }
 
-  /** The same, with a limit for the states. */
+  /** Creates a runtime that charges its coordinators' state to the given memory budget. */
   public CoordinatorRuntime(
       int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId, MemoryBudget memory) {
     List<String> topics = kinds.stream().map(CoordinatorKind::topic).toList();
@@ -51,8 +51,8 @@ public final class CoordinatorRuntime implements CoordinatorCore {
   }
 
   /**
-   * Ignores older metadata, which a restarted quorum member replays. Newer topics would look
-   * deleted in it.
+   * Applies new metadata. An older image, which a restarted quorum member may replay, is ignored
+   * because recently created topics would appear to be deleted.
    */
   @Override
   public List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image) {
@@ -66,11 +66,11 @@ public final class CoordinatorRuntime implements CoordinatorCore {
   }
 
   /**
-   * Handles a request for a coordinator of this broker. One with an {@link
-   * CoordinatorKind#addressing} goes to its coordinator on whichever broker.
+   * Handles a request for a coordinator of this broker, or forwards it to the responsible broker if
+   * its kind provides an {@link CoordinatorKind#addressing}.
    *
-   * @param answer gets exactly one answer
-   * @throws IllegalArgumentException when no kind takes the request
+   * @param answer called exactly once, with the response
+   * @throws IllegalArgumentException if no kind of coordinator handles the request
    */
   @Override
   public List<CoordinatorRuntimeEffect> asked(Request<?> request, Consumer<Response> answer) {
@@ -108,7 +108,10 @@ public final class CoordinatorRuntime implements CoordinatorCore {
     return sender.isIdle() && sets.stream().allMatch(CoordinatorSet::isIdle);
   }
 
-  /** Refuses the requests that wait for this broker's coordinators, or for others through it. */
+  /**
+   * Stops all coordinators and rejects the pending requests, including those forwarded to other
+   * brokers.
+   */
   @Override
   public void stop() {
     sets.forEach(CoordinatorSet::stop);

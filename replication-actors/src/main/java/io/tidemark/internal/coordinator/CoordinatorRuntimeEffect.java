@@ -15,8 +15,8 @@ import java.util.function.Supplier;
  */
 public sealed interface CoordinatorRuntimeEffect {
   /**
-   * Sends a request to a replica. One on this broker takes it as an internal request, and always
-   * answers.
+   * Sends a request to a replica. A replica on this broker treats it as an internal request, and
+   * always responds.
    */
   record Send(long requestId, int broker, ReplicaRequest<?> request)
       implements CoordinatorRuntimeEffect {}
@@ -34,16 +34,19 @@ public sealed interface CoordinatorRuntimeEffect {
   record Launch(long requestId, Consumer<Consumer<Response>> work)
       implements CoordinatorRuntimeEffect {}
 
-  /** Reports this answer after the inputs that already wait. */
+  /**
+   * Delivers this response back to the core after the messages that are already in the actor's
+   * mailbox.
+   */
   record Yield(long requestId, Response answer) implements CoordinatorRuntimeEffect {}
 
   /** The cleaner of this broker's replica must keep all records from this offset on. */
   record LimitCompaction(PartitionId partition, long offset, long noLagBytes)
       implements CoordinatorRuntimeEffect {}
 
-  /** A decision has thrown this exception. The core goes on. */
+  /** Reports an exception that the core has caught. The core keeps running. */
   record Fault(String decider, RuntimeException cause) implements CoordinatorRuntimeEffect {}
 
-  /** A line for the log. */
+  /** Writes a message to the node's application log. */
   record Report(boolean warning, String message) implements CoordinatorRuntimeEffect {}
 }

@@ -74,13 +74,19 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
     coordinator.nodesFenced(tagsOf(sender.image, RegisteredBroker::fenced));
   }
 
-  /** One new image may contain both the fencing of a broker and its restart. */
+  /**
+   * Returns whether the broker has since been fenced, unregistered or restarted. The epoch is
+   * compared because a single metadata update can contain both the fencing and the restart.
+   */
   private boolean hasEnded(RegisteredBroker earlier) {
     RegisteredBroker current = sender.image.brokers().get(earlier.id());
     return current == null || current.fenced() || current.epoch() != earlier.epoch();
   }
 
-  /** A replaced broker stays fenced, while its successor may run at the same address. */
+  /**
+   * Returns the tags for the addresses of the brokers that are gone. An address that a live broker
+   * now uses is skipped, so that the clients on a replacement node are not treated as dead.
+   */
   private static List<NodeTag> tagsOf(MetadataImage image, Predicate<RegisteredBroker> isGone) {
     Set<String> addresses = new TreeSet<>();
     image.brokers().values().stream()
@@ -115,13 +121,14 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
   }
 
   /**
-   * A coordinator that has stopped restarts in the same epoch. It finds out the results of its
-   * writes by reading the log.
+   * Passes a tick to the coordinators, and restarts stopped ones in the same leader epoch. A
+   * restarted coordinator learns the outcome of earlier writes by replaying the log.
    */
   void timePassed() {
     for (CoordinatorPartition<Q, A, R> coordinator : List.copyOf(coordinators.values())) {
       if (coordinator.isDueForRestart()) {
-        // No warning, because an orderly stop also causes this by failing a write in flight.
+        // This is not a warning, because a graceful shutdown can also cause it by failing a write
+        // in flight.
         sender.report(
             false,
             "Coordinator for %s-%s restarted in epoch %s",

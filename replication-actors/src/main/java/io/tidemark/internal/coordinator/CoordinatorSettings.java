@@ -22,7 +22,7 @@ public record CoordinatorSettings(
     int retryBackoffMs,
     int maxRecordBytes) {
 
-  /** With records that fit into the batches of an internal topic. */
+  /** Uses the default maximum record size, which fits into the batches of an internal topic. */
   public CoordinatorSettings(
       int maxPendingReplies, int appendBytes, long rewriteBytes, int retryBackoffMs) {
     this(maxPendingReplies, appendBytes, rewriteBytes, retryBackoffMs, 640 << 10);
@@ -31,7 +31,10 @@ public record CoordinatorSettings(
   public static final CoordinatorSettings DEFAULT =
       new CoordinatorSettings(10_000, 256 << 10, 4 << 20, 100);
 
-  /** These limits, or lower ones for a transport with small frames. */
+  /**
+   * Returns these settings with the maximum record size lowered, if necessary, to fit the given
+   * batch size.
+   */
   public CoordinatorSettings within(int maxBatchBytes) {
     return new CoordinatorSettings(
         maxPendingReplies,

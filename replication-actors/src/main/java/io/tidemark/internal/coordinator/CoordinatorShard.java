@@ -31,7 +31,7 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
   void load(R record);
 
   /**
-   * All records are loaded, and requests follow.
+   * Called when the log has been replayed, before the first request.
    *
    * @param firstOffset offset of the record from {@link #started}; higher for each later
    *     coordinator
@@ -43,10 +43,13 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
    */
   void on(Q request, Consumer<A> answer, long now);
 
-  /** Sets all topics by name. This may happen before {@link #lead}. */
+  /** Receives all topics that now exist, keyed by name. This may be called before {@link #lead}. */
   void topicsChanged(Map<String, TopicIdAndPartitionCount> topics);
 
-  /** Sets the effects of restores. It is called before {@link #load}, and after each change. */
+  /**
+   * Tells the shard how a restore from a backup affects its topic. Called before {@link #load}, and
+   * after each change.
+   */
   default void restoreChanged(TopicRestoreState restore) {}
 
   /**
@@ -56,13 +59,14 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
   default void nodeFenced(NodeTag node) {}
 
   /**
-   * @param wallClockMs the agreed time in ms since the epoch; −1 while it is unknown
+   * @param wallClockMs the wall-clock time on which the nodes agree, in ms since 1970; −1 while it
+   *     is unknown
    */
   void timePassed(long now, long wallClockMs);
 
   A refused(ErrorCode error, String reason);
 
-  /** About the heap that the state takes. Called once a second. */
+  /** Returns an estimate of the state's heap usage. Called once a second. */
   default long heapBytes() {
     return 0;
   }
@@ -76,15 +80,15 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
   }
 
   /**
-   * The keys of the whole state. It is written again from time to time, so that older records can
-   * be deleted.
+   * Returns all keys of the state, such as group IDs. Each key's state is occasionally written
+   * again, so that older records can be deleted.
    */
   Collection<String> keys();
 
   /** The records that restore the state of one key; none for a key that no longer exists. */
   List<R> stateOf(String key);
 
-  /** How much of its limits is used, from 0 to 1. Called once a second. */
+  /** Returns the used fraction of each of the shard's limits, from 0 to 1. Called once a second. */
   default Map<CapacityLimit, Double> usedRatios() {
     return Map.of();
   }

@@ -39,13 +39,16 @@ public final class PrincipalLimits {
     return principals.getOrDefault(id, ProducerIds.NO_PRINCIPAL);
   }
 
-  /** Always 0 without a principal: the application may use all the room. */
+  /**
+   * Returns how many IDs the principal holds. IDs without a principal are not counted, so the
+   * application itself may use the whole capacity.
+   */
   public int countOf(int principal) {
     return counts.getOrDefault(principal, 0);
   }
 
   /**
-   * @param free how many more the coordinator can take from all principals
+   * @param free how many more IDs the coordinator can hold in total
    */
   public boolean hasRoom(int principal, int free) {
     return countOf(principal) < free;

@@ -46,7 +46,10 @@ public final class AclsImage {
 
   private final PSortedSet<Acl> all;
 
-  /** The same rules, so that a request looks at only a few of them. */
+  /**
+   * The rules indexed by principal and resource, so that authorizing a request need not scan them
+   * all.
+   */
   private final PMap<Key, PSet<Acl>> index;
 
   private AclsImage(PSortedSet<Acl> all, PMap<Key, PSet<Acl>> index) {
@@ -90,12 +93,16 @@ public final class AclsImage {
     };
   }
 
-  /** A client that may write to some topic may have a producer ID (KIP-679). */
+  /**
+   * Returns whether the client may write to at least one topic, which entitles it to a producer ID
+   * (KIP-679).
+   */
   private boolean allowAnyWrite(String principal, String host) {
     return all.stream()
         .filter(acl -> acl.principal().equals(principal) || acl.principal().equals(EVERYBODY))
         .filter(acl -> acl.resource() == Resource.TOPIC)
-        // No topic has a star in its name, so no literal rule denies this sample of a prefix.
+        // Test a prefix rule with the prefix plus "*". No topic has such a name, so a rule that
+        // denies one particular topic cannot match it.
         .map(
             acl ->
                 acl.patternType() == Acl.PatternType.PREFIXED ? acl.name() + Acl.ANY : acl.name())
@@ -113,7 +120,8 @@ public final class AclsImage {
     for (String who : List.of(principal, EVERYBODY)) {
       for (String what : List.of(name, Acl.ANY)) {
         PSet<Acl> rules = index.get(new Key(who, access.resource(), what));
-        // Even an empty set's iterator is many objects, and a request can have thousands of names.
+        // Avoid iterating an empty persistent set, which allocates many objects, because one
+        // request can name thousands of resources.
         for (Acl acl : rules == null ? Set.<Acl>of() : rules) {
           if (acl.covers(name) && applies(acl, host, access.operation())) {
             if (acl.permission() == Permission.DENY) {

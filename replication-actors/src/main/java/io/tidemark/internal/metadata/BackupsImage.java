@@ -66,7 +66,10 @@ public record BackupsImage(
     return isClosed() || origin.paused();
   }
 
-  /** Returns whether the topic's replicas still read the backup. It has no leaders until then. */
+  /**
+   * Returns whether the topic's replicas are still downloading the backup. Its partitions have no
+   * leaders until they finish.
+   */
   public boolean fills(UUID topicId) {
     return topics.getOrDefault(topicId, false);
   }

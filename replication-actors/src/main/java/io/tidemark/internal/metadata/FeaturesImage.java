@@ -23,9 +23,12 @@ public record FeaturesImage(FeatureLevel level, PMap<Integer, BuildVersion> buil
     return neededLevel <= Math.max(1, level.number());
   }
 
-  /** Returns whether all parts of these records or of this message may be used. */
+  /**
+   * Returns whether the cluster's feature level permits everything in the given records or message.
+   */
   public boolean allowsAllOf(Object value) {
-    // The first check saves a walk through the records of a large failover.
+    // At this release's highest level everything is allowed, which saves inspecting the many
+    // records of a large failover.
     return allows(BuildVersion.CURRENT.maxLevel()) || allows(RequiredFeatureLevel.of(value));
   }
 

@@ -82,7 +82,10 @@ public final class MetadataBatchCodec {
     return topic == null ? List.of() : before.partitionsOf(topic.name());
   }
 
-  /** Control batches only mark the start of an epoch. */
+  /**
+   * Decodes a record. The quorum's control records contain no metadata, so they become placeholders
+   * that only advance the offset.
+   */
   private static MetadataRecord recordOf(
       RecordBatch batch, Record record, Function<byte[], MetadataRecord> decoder) {
     if (batch.isControl()) {

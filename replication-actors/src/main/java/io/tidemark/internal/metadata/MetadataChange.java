@@ -17,7 +17,9 @@ import java.util.Set;
 public record MetadataChange(
     MetadataImage before, MetadataImage after, Set<PartitionId> partitions) {
 
-  /** For an image whose records are unknown, such as a snapshot's. */
+  /**
+   * Returns a change from empty metadata to the given image, for example after loading a snapshot.
+   */
   public static MetadataChange to(MetadataImage image) {
     return new MetadataChange(MetadataImage.EMPTY, image, image.partitions().keySet());
   }
@@ -37,7 +39,10 @@ public record MetadataChange(
     return image.topicsById().get(partition.topicId()).config();
   }
 
-  /** This change for a receiver that has the image {@code known}, and may have missed others. */
+  /**
+   * Returns the change relative to the image {@code known}, for a subscriber that may have missed
+   * earlier changes.
+   */
   @SuppressWarnings("ReferenceEquality") // Comparing the contents would visit all partitions.
   public MetadataChange since(MetadataImage known) {
     return before == known ? this : between(known, after);

@@ -200,7 +200,10 @@ public record MetadataImage(
     return deletedTopics.contains(partition.topicId());
   }
 
-  /** Returns whether all replicas of the partition run, and none is known to have its records. */
+  /**
+   * Returns whether the brokers of all replicas are running, but no replica is known to have the
+   * partition's committed records.
+   */
   public boolean isLost(PartitionId partition) {
     PartitionState state = partition(partition);
     return state.isr().isEmpty()

@@ -88,8 +88,9 @@ public final class MetadataSnapshotCodec {
   }
 
   /**
-   * A topic's highest partition number determines its number of partitions. If gaps were allowed,
-   * one record in a forged backup could create a topic with two billion partitions.
+   * Decodes a record, and rejects gaps in a topic's partition numbers. The highest number
+   * determines the partition count, so one record in a forged backup could otherwise create a topic
+   * with two billion partitions.
    */
   private static MetadataRecord decode(byte[] bytes, Map<UUID, Integer> partitionCounts) {
     MetadataRecord record = MetadataRecordCodec.decode(bytes);

@@ -54,7 +54,7 @@ public record NodesImage(
     return new NodesImage(states, Map.of(), brokerId);
   }
 
-  /** The records that produce these facts. */
+  /** Returns the records that rebuild this part of the metadata in a snapshot. */
   List<MetadataRecord> records() {
     List<MetadataRecord> records = new ArrayList<>();
     if (survivor >= 0) {

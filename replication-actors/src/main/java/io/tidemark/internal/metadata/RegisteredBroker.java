@@ -46,7 +46,10 @@ public record RegisteredBroker(
     int clientPort,
     boolean revoked) {
 
-  /** The host of its address, and of its other ports. */
+  /**
+   * Returns the host part of the broker's address, which also applies to its liveness and client
+   * ports.
+   */
   public String host() {
     return address.substring(0, address.lastIndexOf(':'));
   }

@@ -15,10 +15,10 @@ import org.pcollections.TreePMap;
  * broker or user to which they apply, and use Kafka's names where Kafka has the setting.
  */
 public record RuntimeSettings(PMap<SettingsOwner, Map<String, String>> all) {
-  /** Bytes a second that a broker sends to replicas that are not in sync. */
+  /** The limit on the bytes per second that a broker sends to out-of-sync replicas. */
   public static final String LEADER_RATE = "leader.replication.throttled.rate";
 
-  /** Bytes a second that such replicas of a broker receive. */
+  /** The limit on the bytes per second that a broker's out-of-sync replicas receive. */
   public static final String FOLLOWER_RATE = "follower.replication.throttled.rate";
 
   static final RuntimeSettings NONE =
@@ -42,7 +42,7 @@ public record RuntimeSettings(PMap<SettingsOwner, Map<String, String>> all) {
     return found;
   }
 
-  /** A broker's own rate, or else that of all brokers. */
+  /** Returns the throttle rate that is set for this broker, or else the cluster-wide rate. */
   public Optional<Long> rate(int brokerId, String name) {
     return Optional.ofNullable(of(SettingsOwner.broker(brokerId)).get(name))
         .or(() -> Optional.ofNullable(of(SettingsOwner.ALL_BROKERS).get(name)))
@@ -58,7 +58,7 @@ public record RuntimeSettings(PMap<SettingsOwner, Map<String, String>> all) {
     return new RuntimeSettings(values.isEmpty() ? all.minus(owner) : all.plus(owner, values));
   }
 
-  /** Without the values, which may be credentials. */
+  /** Omits the values, because they may contain credentials. */
   @Override
   public String toString() {
     return "settings of " + all.keySet();

@@ -24,7 +24,7 @@ public record TimestampRules(long beforeMaxMs, long afterMaxMs, boolean logAppen
     return new TimestampRules(UNLIMITED, afterMaxMs, false);
   }
 
-  /** Describes why a valid batch must be rejected; null if it need not. */
+  /** Returns why the batch's timestamps violate these rules, or null if they are acceptable. */
   public String problemOf(RecordBatch batch, long wallClockMs) {
     String problem = problemOf(batch.maxTimestamp(), wallClockMs);
     if (!logAppendTime && beforeMaxMs != UNLIMITED) {
@@ -35,7 +35,7 @@ public record TimestampRules(long beforeMaxMs, long afterMaxMs, boolean logAppen
     return problem;
   }
 
-  /** The same for one record's timestamp. */
+  /** Returns why one record's timestamp violates these rules, or null if it is acceptable. */
   public String problemOf(long timestamp, long wallClockMs) {
     if (logAppendTime || timestamp == NO_TIMESTAMP) {
       return null;

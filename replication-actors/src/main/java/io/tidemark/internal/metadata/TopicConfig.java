@@ -63,7 +63,7 @@ public record TopicConfig(
   public static final Set<String> COMPACTION =
       Set.of(DELETE_RETENTION, MIN_CLEANABLE_DIRTY_RATIO, MIN_COMPACTION_LAG, MAX_COMPACTION_LAG);
 
-  /** Settings that Kafka's programs give their topics. They are stored, and have no effect. */
+  /** Kafka topic settings that are accepted and stored for compatibility, but have no effect. */
   public static final Set<String> WITHOUT_EFFECT =
       Set.of(
           "compression.gzip.level",
@@ -225,7 +225,10 @@ public record TopicConfig(
     }
   }
 
-  /** min(min ISR, replication factor): an ISR below this size commits nothing. */
+  /**
+   * Returns the minimum ISR size, capped at the replication factor. Nothing is committed while the
+   * ISR is smaller.
+   */
   public int minIsr(int replicationFactor) {
     return Math.min(minInsyncReplicas, replicationFactor);
   }

@@ -47,7 +47,7 @@ public record TopicImage(
     return record instanceof MetadataRecord.TopicDeleted it ? topics.get(it.topicId()) : null;
   }
 
-  /** Its own settings, and the defaults of the others. */
+  /** Returns the topic's explicit settings merged over its defaults. */
   public Map<String, String> allConfigs() {
     return withDefaults(configs);
   }

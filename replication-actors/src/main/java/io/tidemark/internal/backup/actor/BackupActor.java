@@ -45,7 +45,7 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
 
   private static final Duration TICK = Duration.ofMillis(100);
 
-  /** The parts of the node. */
+  /** The settings and services that the node provides to this actor. */
   public record Setup(
       BackupSettings settings,
       BackupCatalogProvider catalogs,

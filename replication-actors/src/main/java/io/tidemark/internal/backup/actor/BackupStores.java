@@ -31,11 +31,12 @@ public final class BackupStores implements BackupCatalogProvider, AutoCloseable 
   private final Map<String, BackupCatalog> open = new LinkedHashMap<>();
   private final Object reading = new Object();
 
-  /** The collector may drop the manifest when no replica needs it any more. */
+  /** The cached manifest, which the garbage collector may drop when no replica uses it. */
   private SoftReference<Read> last = new SoftReference<>(null);
 
   /**
-   * @param own null while backups are off. The caller closes it
+   * @param own the cluster's own backup store, which the caller must close; null if backups are
+   *     disabled
    */
   public BackupStores(ObjectStore own, Config config, Executor readers) {
     this.readers = new ObjectPrefetcher.Threads(readers);

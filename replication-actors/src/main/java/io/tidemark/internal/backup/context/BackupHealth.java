@@ -91,7 +91,10 @@ public final class BackupHealth {
     problems.remove(part);
   }
 
-  /** Gives the reason of the last failure after this call; null while there is none. */
+  /**
+   * Returns a supplier of the most recent failure's reason, which yields null until a failure
+   * occurs after this call.
+   */
   public Supplier<String> nextFailure() {
     long before = failures;
     return () -> failures > before ? lastFailure : null;

@@ -17,7 +17,10 @@ import java.util.function.Function;
  */
 public interface BackupPort {
 
-  /** The committed metadata. It has the records of a decision before that is answered. */
+  /**
+   * Returns the committed metadata. It already includes a decision's records when that decision's
+   * callback runs.
+   */
   MetadataImage image();
 
   /** The number of voters in the controller quorum. */
@@ -32,19 +35,30 @@ public interface BackupPort {
   /** The time that most nodes agree on, in ms since the epoch. */
   long wallClockMs();
 
-  /** The response goes to {@code BackupCore.answered}, unless a message is lost. */
+  /**
+   * Sends a request to a replica. The response goes to {@code BackupCore.answered}, unless a
+   * message is lost.
+   */
   void send(int broker, long requestId, ReplicaRequest<?> request);
 
-  /** Asks this node's controller. The core ends when that controller is replaced. */
+  /**
+   * Submits a metadata change to this node's controller. If that controller is replaced, the backup
+   * logic is stopped too.
+   */
   void decide(MetadataDecision decision, Consumer<ControllerResponse> answer);
 
-  /** Runs work that blocks on a store on another thread. One of the callbacks follows. */
+  /**
+   * Runs blocking object store work on another thread, and then calls either {@code done} or {@code
+   * failed}.
+   */
   <T> void offload(
       Function<BackupCatalogProvider, T> work, Consumer<T> done, Consumer<RuntimeException> failed);
 
-  /** A message for the log. */
+  /** Writes a message to the node's application log. */
   void report(boolean warning, String message);
 
-  /** Shows in the cluster's status why this work fails. A null reason ends that. */
+  /**
+   * Shows in the cluster's status why the named work is failing. A null reason clears the entry.
+   */
   void setFailure(String work, String reason);
 }

@@ -27,7 +27,10 @@ public final class BackupResponses {
         ErrorCode.NONE, true, new BackupProgress("done", total, total), backups, null, false);
   }
 
-  /** The last step names the partitions that are older than the backup. */
+  /**
+   * Returns the final response for a backup or restore. Its progress text names partitions whose
+   * data comes from an earlier backup.
+   */
   public static ControllerResponse done(BackupManifest manifest, long total) {
     String step =
         manifest.older().isEmpty() ? "done" : shortened("done, but " + manifest.olderText());
@@ -48,7 +51,10 @@ public final class BackupResponses {
         shortened(failure.getMessage()));
   }
 
-  /** Bounds a text from a store, and accepts null. */
+  /**
+   * Truncates a text, such as an object store's error message, to a bounded length. The text may be
+   * null.
+   */
   public static String shortened(String text) {
     String whole = String.valueOf(text);
     return whole.substring(0, Math.min(whole.length(), MAX_TEXT));

@@ -63,7 +63,10 @@ public final class ReplicaRequestRounds {
       this.timeoutMs = timeoutMs;
     }
 
-    /** Each request keeps its ID, so that the answer to any attempt counts. */
+    /**
+     * Sends the unanswered requests. A retry keeps its request ID, so that the response to any
+     * attempt counts.
+     */
     void send() {
       attemptsLeft--;
       deadline = port.nowMs() + timeoutMs;
@@ -79,7 +82,10 @@ public final class ReplicaRequestRounds {
       }
     }
 
-    /** With other brokers or partitions, the requests may have the wrong receivers. */
+    /**
+     * Returns whether to retry. Retries stop when the metadata of brokers or partitions changes,
+     * because the requests may then be addressed to the wrong brokers.
+     */
     boolean mayRepeat() {
       return attemptsLeft > 0
           && image.brokers().equals(port.image().brokers())
@@ -116,9 +122,10 @@ public final class ReplicaRequestRounds {
   }
 
   /**
-   * Repeats the requests without an answer after each timeout.
+   * Starts a round that resends its unanswered requests after each timeout.
    *
-   * @param done gets an answer for each request, in their order. A missing one is an error
+   * @param done receives one response per request, in order, with a timeout error for each request
+   *     that stayed unanswered
    */
   public <A extends ReplicaResponse> void ask(
       List<AddressedRequest> requests, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
@@ -166,7 +173,10 @@ public final class ReplicaRequestRounds {
     return rounds.isEmpty();
   }
 
-  /** Ends those that have all answers, or whose time is up. */
+  /**
+   * Completes the rounds that have all responses, and retries or completes those that have timed
+   * out.
+   */
   public void endRounds() {
     for (Round<?> round : List.copyOf(rounds)) {
       boolean isLate = round.missing > 0 && port.nowMs() >= round.deadline;

@@ -32,7 +32,8 @@ final class BackupExpiry {
   private static final long MAX_PAUSE_MS = 3_600_000;
 
   /**
-   * @param oldest no backup or restore needs records from before it; null if that is not known
+   * @param oldest the oldest remaining backup, before which no records are needed; null if this run
+   *     did not determine it
    */
   record Result(int deletedBackups, BackupManifest oldest) {}
 
@@ -88,10 +89,11 @@ final class BackupExpiry {
   }
 
   /**
-   * Blocks. The next run completes an interrupted one.
+   * Deletes the expired backups and their objects. This method blocks. If it is interrupted, the
+   * next run completes the work.
    *
-   * @param nowMs ms since the epoch. The retention counts from the newest backup if that is older,
-   *     so that a cluster that cannot take backups keeps those that it has
+   * @param nowMs the time in ms since 1970. Retention counts back from the newest backup if that is
+   *     earlier, so that a cluster that cannot take backups keeps those that it has
    */
   static Result run(BackupCatalog catalog, BackupManifest newest, long nowMs, long ownRetentionMs) {
     Backup last = newest.backup();
@@ -102,7 +104,8 @@ final class BackupExpiry {
     long horizonId = Math.min(last.id() - retentionMs, constraints.pinnedFrom(last));
     List<Backup> old = new ArrayList<>(catalog.list(last.clusterId()));
     BackupManifest oldest = null;
-    // From the end, so that a backup with a time in the future does not keep all later ones.
+    // Search from newest to oldest, so that one backup with a timestamp in the future does not keep
+    // all later ones from expiring.
     while (oldest == null && !old.isEmpty()) {
       Backup candidate = old.remove(old.size() - 1);
       oldest =
@@ -142,7 +145,7 @@ final class BackupExpiry {
         LogRange last = newest.partitions().getOrDefault(id, first).range();
         ArchiveListing.list(folder).deleteUnneeded(folder, first.range(), last);
       } else if (oldest.metadata().isDeleted(id)
-          // A forced recovery can undo a deletion.
+          // Keep the objects if a forced quorum recovery has undone the topic's deletion.
           && !newest.metadata().topicsById().containsKey(id.topicId())) {
         catalog.store().list(folder.path(), "", Integer.MAX_VALUE).forEach(catalog.store()::delete);
       }

@@ -32,7 +32,10 @@ final class BackupScrubber {
   private static final int READS_PER_INTERVAL = 32;
   private static final long BYTES_PER_INTERVAL = 64 << 20;
 
-  /** A small store is not read more often. */
+  /**
+   * The minimum number of backup intervals between the starts of two passes, so that a small store
+   * is not reread constantly.
+   */
   private static final int INTERVALS_PER_PASS = 10;
 
   private final BackupPort port;
@@ -43,7 +46,10 @@ final class BackupScrubber {
   private long runAt;
   private long passAt;
 
-  /** The rest of this pass. While it runs, only the thread that reads uses these three. */
+  /**
+   * The partitions that this pass has yet to visit. During a read, only the background thread uses
+   * this field and the next two.
+   */
   private final List<PartitionId> partitions = new ArrayList<>();
 
   private final Deque<ObjectName> objects = new ArrayDeque<>();
@@ -65,7 +71,8 @@ final class BackupScrubber {
     if (partitions.isEmpty() && objects.isEmpty() && port.nowMs() >= passAt) {
       passAt = port.nowMs() + INTERVALS_PER_PASS * settings.intervalMs();
       partitions.addAll(last.partitions().keySet());
-      // Controllers that change often must not all begin at the same place.
+      // Vary the first partition, or frequent controller failovers would keep the last partitions
+      // from ever being checked.
       Collections.rotate(partitions, (int) last.backup().id());
     }
     running = true;
@@ -83,7 +90,10 @@ final class BackupScrubber {
         });
   }
 
-  /** Blocks, and returns what is lost. */
+  /**
+   * Reads the next objects of this pass, and returns a description of each loss or corruption
+   * found. This method blocks.
+   */
   private List<String> read(BackupCatalog catalog, BackupManifest last) {
     UUID cluster = last.backup().clusterId();
     List<String> found = new ArrayList<>();

@@ -56,7 +56,10 @@ public final class ContinuousBackup {
   private boolean capturing;
   private long captureAt;
 
-  /** Numbers of attempts: the last one, and the one that somebody waits for. */
+  /**
+   * The sequence number of the latest attempt to capture a manifest. The next field is the first
+   * attempt that can satisfy the latest urgent request.
+   */
   private long attempts;
 
   private long awaitedAttempt;
@@ -80,7 +83,8 @@ public final class ContinuousBackup {
     this.merges =
         new ObjectMergeScheduler(port, settings, health, it -> suspect(List.of(it), () -> {}));
     this.scrubber = new BackupScrubber(port, settings, health, this::lost);
-    // A new controller usually has leaders to elect first.
+    // Delay the first backup, because a new controller usually has partition leaders to elect
+    // first.
     this.captureAt = port.nowMs() + Math.min(settings.intervalMs(), settings.timeoutMs());
   }
 
@@ -118,14 +122,20 @@ public final class ContinuousBackup {
     pending.progress = new BackupProgress("asking the leaders", 0, 0);
   }
 
-  /** After a failure, the store gets no more requests than usual. */
+  /**
+   * Returns whether an urgent backup is outstanding. A failure ends the urgency, so that a failing
+   * store is not polled at the higher rate.
+   */
   private boolean isUrgent() {
     return awaitedAttempt > pending.completed()
         && port.nowMs() < urgentUntil
         && urgentFailure.get() == null;
   }
 
-  /** The last backup counts as broken until a new one has found all of its objects. */
+  /**
+   * Reports a missing or corrupt object, and starts an urgent backup. The problem stays in the
+   * status until a new backup has found all of its objects.
+   */
   private void lost(String reason) {
     health.set(ProblemSource.LAST_BACKUP, reason);
     requestUrgentBackup();
@@ -170,7 +180,10 @@ public final class ContinuousBackup {
     return !settings.enabled() && health.isReported();
   }
 
-  /** The newest backup; null until this controller has completed one, or without the folder. */
+  /**
+   * Returns the newest backup, or null if this controller has not completed one or the cluster does
+   * not own its folder in the store.
+   */
   public BackupManifest last() {
     return pending.completed() > 0 && owner.owns() ? pending.last() : null;
   }
@@ -185,7 +198,8 @@ public final class ContinuousBackup {
       owner.step();
     }
     if (!owner.owns()) {
-      // The folder may have been emptied.
+      // The folder may be emptied while this cluster does not own it, so the next backup must not
+      // assume that earlier objects still exist.
       pending.distrustBefore(attempts + 1);
       return;
     }
@@ -234,7 +248,10 @@ public final class ContinuousBackup {
             (manifest, holdMs) -> taken(new PendingManifest(manifest, attempt, holdMs)));
   }
 
-  /** Each attempt may delay commits, so the pauses grow up to the interval. */
+  /**
+   * Schedules a retry with exponential backoff, up to the backup interval, because each attempt may
+   * delay commits.
+   */
   private void attemptFailed(String reason) {
     capturing = false;
     captureWithin(settings.holdMs() << Math.min(history.failures(), isUrgent() ? 3 : 16));

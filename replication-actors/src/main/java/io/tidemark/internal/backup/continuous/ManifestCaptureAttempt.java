@@ -44,7 +44,10 @@ import java.util.function.LongSupplier;
  */
 final class ManifestCaptureAttempt {
 
-  /** What the earlier attempts have shown. */
+  /**
+   * Carries the failure count and the knowledge of slow or unavailable leaders from one attempt to
+   * the next.
+   */
   static final class AttemptHistory {
     private int failures;
     private boolean hadSlowLeaders;
@@ -56,7 +59,10 @@ final class ManifestCaptureAttempt {
     }
   }
 
-  /** An election or a restart usually ends within so many timeouts. */
+  /**
+   * A partition is left out after being unavailable for this many request timeouts, which is
+   * usually enough for an election or a restart.
+   */
   private static final int UNAVAILABLE_TIMEOUTS = 5;
 
   private final BackupPort port;
@@ -109,8 +115,8 @@ final class ManifestCaptureAttempt {
   }
 
   /**
-   * @param ids gives the backup's ID
-   * @param taken gets the manifest, and how long it has held the high watermarks in ms
+   * @param ids supplies the backup's ID
+   * @param taken receives the manifest, and how long the high watermarks were paused, in ms
    */
   void start(LongSupplier ids, BiConsumer<BackupManifest, Long> taken) {
     Consumer<List<BackupResponse>> next =

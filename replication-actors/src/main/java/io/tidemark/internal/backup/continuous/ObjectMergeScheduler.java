@@ -32,7 +32,7 @@ import java.util.function.Consumer;
 public final class ObjectMergeScheduler {
   private static final int UPLOADS_PER_ROUND = 12;
 
-  /** Each pass holds an object in memory. */
+  /** The maximum number of concurrent merge passes, each of which holds an object in memory. */
   private static final int AT_ONCE = 2;
 
   /** How long replaced objects stay, so that no listing misses both them and their replacement. */
@@ -44,10 +44,13 @@ public final class ObjectMergeScheduler {
   private final Consumer<ObjectStoreException> onLoss;
   private final Deque<PartitionId> queue = new ArrayDeque<>();
 
-  /** The partitions that get a second pass in this round. */
+  /**
+   * The partitions that need a second pass in this round, to delete replaced objects or to retry
+   * after a failure.
+   */
   private final Set<PartitionId> rewritten = new LinkedHashSet<>();
 
-  /** The partitions that the next round visits in any case. */
+  /** The partitions that the next round must visit even if they have no new records. */
   private final Set<PartitionId> unfinished = new HashSet<>();
 
   /**
@@ -63,7 +66,7 @@ public final class ObjectMergeScheduler {
   private long roundAt;
   private long graceEndsAt;
 
-  /** Whether one of the first or second passes that run now has failed. */
+  /** Whether a pass has failed since the queue was last filled. */
   private boolean hasFailed;
 
   public ObjectMergeScheduler(

@@ -43,7 +43,7 @@ final class PendingManifest {
 
   final long holdMs;
 
-  /** The partitions whose leaders had no part in the manifest. */
+  /** The partitions that were left out of the manifest because their leaders were unavailable. */
   final List<PartitionId> unavailable;
 
   private final Set<PartitionId> missing;
@@ -63,12 +63,15 @@ final class PendingManifest {
             .toList();
   }
 
-  /** The partitions that are not known to be in the store. The first one is known not to be. */
+  /**
+   * Returns the partitions whose records have not yet been found in the store. A check can stop at
+   * the first incomplete partition, so later ones may in fact be complete.
+   */
   List<PartitionId> missing() {
     return List.copyOf(missing);
   }
 
-  /** The losses that the last check has found, if this later manifest needs their records, too. */
+  /** Returns those losses from the last check that also affect the given later manifest. */
   List<LostRecords> lossesOf(BackupManifest later) {
     return losses.stream()
         .filter(
@@ -78,7 +81,10 @@ final class PendingManifest {
         .toList();
   }
 
-  /** From now on, the manifest does not trust that the objects of the last backup still exist. */
+  /**
+   * Makes future checks list all objects that the manifest needs, instead of assuming that the
+   * previous backup's objects still exist.
+   */
   void listAll(Set<String> damagedObjects) {
     if (!listsAll || !damaged.containsAll(damagedObjects)) {
       listsAll = true;
@@ -123,14 +129,18 @@ final class PendingManifest {
     return false;
   }
 
-  /** Writes a partial manifest of the topics that the store has, once. Blocks. */
+  /**
+   * Writes a partial manifest of the topics that are completely in the store, at most once. This
+   * method blocks.
+   */
   void salvage(BackupCatalog catalog, BackupManifest last) {
     if (isSalvaged) {
       return;
     }
     missing.removeIf(it -> isStored(it, catalog, last));
     BackupManifest partial = manifest.withoutTopicsOf(missing).withoutTopicsOf(unavailable);
-    // The copy of a topic needs the results of its transactions.
+    // A partial manifest must include the transactions topic, because restoring a single topic
+    // needs the outcomes of its transactions.
     if (!partial.partitions().isEmpty()
         && partial
             .partitions()
@@ -177,7 +187,11 @@ final class PendingManifest {
     return "the object %s is damaged".formatted(folder.store().urlOf(folder.path() + name));
   }
 
-  /** Lists only the objects after a stored range, and nothing for an idle partition. */
+  /**
+   * Returns whether the range continues an already stored range, and the additional records are in
+   * the store too. Only the objects after the stored range are listed, and none for an idle
+   * partition.
+   */
   private static boolean continues(LogRange stored, LogRange range, PartitionFolder folder) {
     long from = Math.max(stored.end(), range.start());
     if (range.start() < stored.start()

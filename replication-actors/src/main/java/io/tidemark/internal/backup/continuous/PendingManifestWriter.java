@@ -45,7 +45,10 @@ final class PendingManifestWriter {
 
   private static final long MAX_CHECK_PAUSE_MS = 10_000;
 
-  /** The longest time in which new backups rely on old objects without a look at them. */
+  /**
+   * How long new backups may assume that earlier objects still exist before all objects are listed
+   * again.
+   */
   private static final long LIST_ALL_INTERVAL_MS = 3_600_000;
 
   /** The last backup so far, and the newest pending manifest that is complete. */
@@ -61,7 +64,10 @@ final class PendingManifestWriter {
   private long listAllAt;
   private int lastRequestCount;
 
-  /** Numbers of attempts: the last complete one, the last checked, the first after a known loss. */
+  /**
+   * The attempt number of the last completed manifest. The next two fields are those of the last
+   * checked manifest, and of the first one captured after a possible loss of objects.
+   */
   private long lastCompletedAttempt;
 
   private long lastCheckedAttempt;
@@ -89,19 +95,24 @@ final class PendingManifestWriter {
 
   void add(PendingManifest manifest) {
     if (pending.size() == MAX_PENDING) {
-      // The oldest one stays, because it completes first.
+      // Drop the second oldest manifest. The oldest is closest to completion, and dropping it each
+      // time could keep any backup from completing.
       pending.remove(1);
     }
     pending.add(manifest);
   }
 
-  /** Earlier attempts may have seen an object that is lost now. */
+  /**
+   * Lists all objects in each check until this attempt or a later one completes, because earlier
+   * attempts may rely on an object that has since been lost.
+   */
   void distrustBefore(long attempt) {
     trustedFrom = attempt;
   }
 
   /**
-   * @param urgentFrom the first attempt that somebody waits for; {@link Long#MAX_VALUE} for none
+   * @param urgentFrom the number of the first attempt whose manifest is urgent; {@link
+   *     Long#MAX_VALUE} for none
    */
   void step(long urgentFrom) {
     if (checking || pending.isEmpty()) {
@@ -143,7 +154,8 @@ final class PendingManifestWriter {
             }
           }
           if (complete == null && isStuck) {
-            // The other leaders have had time to upload the records of this one.
+            // Save a partial backup. Take a manifest from the middle of the queue, whose records
+            // the healthy leaders have had time to upload.
             manifests.get(Math.max(0, manifests.size() / 2 - 1)).salvage(catalog, before);
           }
           return new Checked(before, complete);
@@ -184,7 +196,8 @@ final class PendingManifestWriter {
   }
 
   private void completed(PendingManifest complete) {
-    // Earlier manifests that are still incomplete lack records that are gone.
+    // Drop earlier manifests too. If they are still incomplete, the records that they lack no
+    // longer exist.
     pending.removeIf(it -> it.attempt <= complete.attempt);
     last = complete.manifest;
     lastCompletedAttempt = complete.attempt;
@@ -199,7 +212,8 @@ final class PendingManifestWriter {
 
   private void checked(List<PendingManifest> manifests, boolean uploadsNow) {
     PendingManifest newest = manifests.get(manifests.size() - 1);
-    // A later manifest may also wait for uploads, which hides the loss.
+    // Collect the losses of all incomplete manifests. The newest alone could hide a loss, because
+    // its check stops at a partition that awaits an upload.
     List<LostRecords> losses =
         manifests.stream()
             .filter(it -> it.attempt > lastCompletedAttempt)
@@ -226,7 +240,7 @@ final class PendingManifestWriter {
         losses);
   }
 
-  /** Asks the leaders not to wait for their next upload. */
+  /** Asks the leaders of the missing partitions to upload now, ahead of their schedule. */
   private void upload(
       BackupManifest manifest, List<PartitionId> missing, List<LostRecords> losses) {
     int total = manifest.partitions().size();

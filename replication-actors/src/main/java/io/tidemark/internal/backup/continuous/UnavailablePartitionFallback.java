@@ -52,7 +52,10 @@ record UnavailablePartitionFallback(
             .noneMatch(it -> maySplitTransaction(it, catalog));
   }
 
-  /** Reads what one coordinator has written since the last backup. */
+  /**
+   * Returns whether the fallback could split a transaction, judging by what one transaction
+   * coordinator has written since the last backup.
+   */
   private boolean maySplitTransaction(PartitionId coordinator, BackupCatalog catalog) {
     LogRange now = manifest.partitions().get(coordinator).range();
     BackupManifest.PartitionRange part = last.partitions().get(coordinator);
@@ -60,10 +63,12 @@ record UnavailablePartitionFallback(
     LeaderEpochs epochs = part == null ? LeaderEpochs.EMPTY : part.range().epochs();
     if (from > now.end()
         || from > now.start() && now.epochs().epochAt(from - 1) != epochs.epochAt(from - 1)) {
-      // An unclean election has ended the history of the last backup.
+      // The log has diverged from the last backup in an unclean election, so a split cannot be
+      // ruled out.
       return true;
     }
-    // The log's start may have passed the last backup's end.
+    // Combine the leader epochs of both backups, because the log may now start after the last
+    // backup's end.
     int known = epochs.latest();
     List<LeaderEpochs.Entry> both =
         Stream.concat(

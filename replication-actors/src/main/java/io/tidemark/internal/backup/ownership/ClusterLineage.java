@@ -37,7 +37,10 @@ public record ClusterLineage(List<Member> members) {
       return origin.root().equals(RestoreOrder.NO_CLUSTER) ? id() : origin.root();
     }
 
-    /** Whether it went on after the other's last backup, and before this time. */
+    /**
+     * Returns whether this cluster carried on the other's work after the other's last backup and
+     * before the given time, either as the same cluster or as a restored successor.
+     */
     boolean continues(Member other, long timeMs) {
       return id().equals(other.id())
           ? last.id() > other.last.id() && timeMs > other.last.timeMs()
@@ -70,8 +73,8 @@ public record ClusterLineage(List<Member> members) {
     for (TreeMap<Long, Backup> backups : clusters.values()) {
       Backup last = backups.lastEntry().getValue();
       try {
-        // A damaged manifest must not hide the earlier ones. But only the last can rule a cluster
-        // out.
+        // Fall back to an earlier manifest if the last is corrupt. An earlier one must not exclude
+        // the cluster, though, because the cluster may have received data afterwards.
         MetadataImage image =
             backups.descendingMap().values().stream()
                 .map(catalog::readIfIntact)
@@ -169,7 +172,10 @@ public record ClusterLineage(List<Member> members) {
                 .formatted(order.url(), heads));
   }
 
-  /** The cluster that has replaced the named one by the same settings; null for none. */
+  /**
+   * Returns the cluster that has replaced the named cluster through a finished restore with the
+   * same settings, or null.
+   */
   private Member heirOf(RestoreOrder order) {
     List<Member> heads = heads();
     return heads.stream().anyMatch(it -> it.id().equals(order.clusterId()))
@@ -184,7 +190,7 @@ public record ClusterLineage(List<Member> members) {
     Map<UUID, RestoreOrigin> origins = new LinkedHashMap<>();
     members.forEach(member -> origins.put(member.id(), member.origin()));
     UUID cluster = head.id();
-    // The origins come from the store, so they may form a cycle or a very long chain.
+    // Bound the loop, because corrupt or forged manifests could make the ancestors form a cycle.
     for (int steps = 0; steps <= members.size(); steps++) {
       RestoreOrigin origin = origins.getOrDefault(cluster, RestoreOrigin.NONE);
       if (!origin.exists() || timeMs >= origin.sinceMs()) {

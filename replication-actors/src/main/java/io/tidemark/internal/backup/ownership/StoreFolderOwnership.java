@@ -84,7 +84,10 @@ public final class StoreFolderOwnership {
   /** The highest fencing token at the first claim. */
   private FencingToken claimed;
 
-  /** The state that the store has confirmed; null unless this cluster owns the folder. */
+  /**
+   * The ownership state as of the last successful check of the store; null unless this cluster owns
+   * the folder.
+   */
   private StoreOwnership owned;
 
   /** The number of the last fencing token that this owner has stored. */
@@ -153,7 +156,8 @@ public final class StoreFolderOwnership {
     FencingToken top = found.top();
     StoreOwnership writer = writer();
     if (owns() && top != null && top.number() < written) {
-      // The store went back in time. After a break in the ownership, no old object is trusted.
+      // A token that this cluster wrote is gone, so the store was rolled back. Dropping the
+      // ownership makes the next backup check that its older objects still exist.
       owned = null;
       pause(1);
       return;
@@ -264,7 +268,7 @@ public final class StoreFolderOwnership {
         lastId -> {
           long above = Math.max(lastId, top == null ? 0 : top.number());
           FencingToken first = new FencingToken(Math.max(above + 1, stopwatch()), port.process());
-          // The next look must still find a rival's note.
+          // Pass no notes for deletion, so that the next check still detects a competing cluster.
           Listing tokens = new Listing(found.tokens(), List.of());
           commit(
               ownership -> ownership.beginning(first, top),

@@ -70,7 +70,7 @@ public final class RestoreOrchestrator {
   /** Whether {@link #step} describes a failure that is being retried, rather than progress. */
   private boolean retrying;
 
-  /** Names a missing or damaged object; null for none. */
+  /** The error message about a missing or corrupt object that blocks the restore, or null. */
   private String lostObject;
 
   public RestoreOrchestrator(
@@ -199,7 +199,10 @@ public final class RestoreOrchestrator {
     return topic != null && port.image().backups().topics().containsKey(topic.id());
   }
 
-  /** Each new controller logs this once, because a paused cluster otherwise seems to work. */
+  /**
+   * Reminds the operator to finish the restore. Each new controller logs this once, because a
+   * cluster with paused side effects otherwise appears to work normally.
+   */
   private void askToFinish() {
     if (!hasAskedToFinish && !state().running() && port.image().backups().origin().paused()) {
       hasAskedToFinish = true;

@@ -38,7 +38,10 @@ final class RestoreProgressTracker {
    */
   record Poll(String step, boolean retrying, String lost, long pauseMs) {}
 
-  /** Leaves room for other requests among those that wait for the quorum. */
+  /**
+   * The maximum number of topics whose first elections are requested at once, so that they do not
+   * fill the controller's queue of pending replies.
+   */
   private static final int MAX_OPENING = 100;
 
   private final BackupPort port;

@@ -38,11 +38,11 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
   private static final int MAX_PARTIAL = 32;
 
   /**
-   * Blocks.
+   * Selects the backup for a restore request. This method blocks.
    *
-   * @param own the ID of the cluster that restores
-   * @param hasStore whether that cluster can keep old records in a store
-   * @throws IllegalArgumentException when no backup fits, or several clusters' do
+   * @param own the ID of the restoring cluster
+   * @param hasStore whether that cluster has an object store for tiered records
+   * @throws IllegalArgumentException if no backup matches, or backups of several clusters do
    */
   static SelectedBackup of(
       BackupTask task, UUID own, boolean hasStore, BackupCatalogProvider catalogs) {
@@ -115,7 +115,10 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
     return manifest.topics().stream().anyMatch(it -> it.name().equals(task.topic()));
   }
 
-  /** After a wrong clock, the order of times is not that of the backups. */
+  /**
+   * Returns the backups up to the requested time, newest first. If no time was requested, they are
+   * ordered by ID, because a wrong clock can put timestamps out of order.
+   */
   private static Stream<Backup> latestFirst(List<Backup> backups, BackupTask task) {
     Comparator<Backup> order =
         Comparator.comparingLong(it -> task.timeMs() == Long.MAX_VALUE ? 0 : it.timeMs());

@@ -20,7 +20,7 @@ final class SourceBackupPin {
   private final BackupPort port;
   private final BackupSettings settings;
 
-  /** The restore that may have a pin; null for none. */
+  /** The restore whose backup may currently be pinned in the store, or null. */
   private RestoreState pinned;
 
   private boolean busy;
@@ -61,10 +61,13 @@ final class SourceBackupPin {
     }
   }
 
-  /** Returns whether the restore may take its next step. */
+  /**
+   * Renews the pin when due, or removes it if it is no longer needed. Returns false while such a
+   * change is in progress, during which the restore must wait.
+   */
   boolean step(boolean isNeeded) {
     if (!busy && pinned != null && !isNeeded) {
-      // If this fails, the owner drops the pin after a day.
+      // Ignore a failure, because the source cluster deletes an abandoned pin after a day.
       change(pinned, BackupExpiryConstraints::unpin, failure -> pinned = null);
     } else if (!busy && pinned != null && port.nowMs() >= renewAt) {
       pin(pinned, () -> {});
@@ -72,7 +75,10 @@ final class SourceBackupPin {
     return !busy;
   }
 
-  /** A restore needs only the right to read, so it goes on without a pin. */
+  /**
+   * Writes or renews the pin. A failure is only logged, because a restore must also work with
+   * read-only access to the store.
+   */
   private void pin(RestoreState restore, Runnable next) {
     pinned = restore;
     change(

@@ -37,7 +37,7 @@ public final class StartupRestore {
   private long attemptAt;
   private boolean choosing;
 
-  /** Null unless it is waiting for this restore to begin. */
+  /** The restore task that has been chosen but has not started yet, or null. */
   private BackupTask task;
 
   private String problem;
@@ -121,8 +121,8 @@ public final class StartupRestore {
   }
 
   /**
-   * Only the first of several changing reasons is logged while replicas read, because each poll may
-   * name another one.
+   * Shows the problem in the cluster's status, or clears it if null. During a restore, only the
+   * first of consecutive problems is logged, because each poll may report a different one.
    */
   private void report(String reason) {
     if (Objects.equals(reason, problem)) {

@@ -38,7 +38,7 @@ final class TieredObjectCopier {
   private final UUID ownClusterId;
   private final Deque<Work> queue = new ArrayDeque<>();
 
-  /** How much work of each topic waits or runs. */
+  /** The number of queued or running work items for each topic. */
   private final Map<UUID, Integer> unfinished = new HashMap<>();
 
   private int running;
@@ -89,7 +89,10 @@ final class TieredObjectCopier {
     }
   }
 
-  /** Failed work waits for the next poll. */
+  /**
+   * Starts queued work up to the concurrency limit. A failure does not call this method, so that a
+   * failing store is not retried in a tight loop.
+   */
   private void start() {
     for (;
         running < AT_ONCE && !port.image().backups().restore().cancelled() && !queue.isEmpty();
@@ -122,7 +125,7 @@ final class TieredObjectCopier {
         : "retrying, because " + failure.getMessage();
   }
 
-  /** Names a missing object; null for none. */
+  /** Returns the last failure's message if an object was missing or corrupt, and otherwise null. */
   String lost() {
     return failure instanceof ObjectStoreException it && it.isLost() ? it.getMessage() : null;
   }

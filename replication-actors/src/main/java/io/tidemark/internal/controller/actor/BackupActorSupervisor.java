@@ -23,7 +23,10 @@ import java.util.function.Supplier;
  */
 final class BackupActorSupervisor {
 
-  /** The actor has failed, or its pause after that is over. */
+  /**
+   * Reports that the backup actor has terminated or, if {@code paused} is true, that the backoff
+   * before its restart has elapsed.
+   */
   record Stopped(ActorRef<BackupMessage> actor, boolean paused)
       implements ReplicaMessage.Local, DeadLetterSuppression {}
 
@@ -85,7 +88,7 @@ final class BackupActorSupervisor {
     }
   }
 
-  /** Only while the controller is active. */
+  /** Forwards a request to the backup actor, which exists only while the controller is active. */
   void ask(ControllerRequest task, Consumer<ControllerResponse> answer) {
     actor.tell(new BackupMessage.Asked(task, answer));
   }

@@ -11,7 +11,10 @@ import java.util.function.Consumer;
  */
 public interface BackupMessage {
 
-  /** The committed metadata, and the number of voters. It is the first message. */
+  /**
+   * Carries the committed metadata and the number of voters. It is the actor's first message, and
+   * is sent again whenever the metadata changes.
+   */
   record Metadata(MetadataImage image, int voters) implements BackupMessage {}
 
   /** A client's request. Any thread may answer it. */

@@ -89,7 +89,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
       int leader, String address, Consumer<ReplicaMessage.ControllerAsk> transport)
       implements BrokerMessage.Local {}
 
-  /** Tells this node's broker who votes. */
+  /** Tells this node's broker the current voters of the controller quorum. */
   public record VotersKnown(List<Voter> voters) implements BrokerMessage.Local {}
 
   /** Reports that the process of the voter with this ID appears to have exited. */
@@ -98,7 +98,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
   /** The operator confirms that the cluster never had a quorum, so this node creates it. */
   public record CreateQuorum() implements ReplicaMessage.Local {}
 
-  /** This node is about to stop, so another one should lead. */
+  /** Asks this node to give up the quorum's leadership, because the node is about to shut down. */
   public record Resign() implements ReplicaMessage.Local {}
 
   /**
@@ -186,7 +186,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
   }
 
   public static Behavior<ReplicaMessage> create(Setup setup) {
-    // Shared by all starts of this behavior.
+    // Created outside the actor, so that the applied metadata survives the actor's restarts.
     AtomicReference<MetadataImage> applied = new AtomicReference<>(MetadataImage.EMPTY);
     return Behaviors.setup(
         context ->

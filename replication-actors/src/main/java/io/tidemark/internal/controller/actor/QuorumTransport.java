@@ -129,7 +129,10 @@ final class QuorumTransport implements ControllerPort.Network {
     }
   }
 
-  /** Other requests can come by the thousand, which is too many for the control stream. */
+  /**
+   * Returns whether the request keeps a broker's session alive, and so uses the control stream.
+   * Other requests can arrive by the thousand, and would overflow that stream.
+   */
   private static boolean renewsSession(ControllerRequest request) {
     return request instanceof ControllerRequest.Heartbeat
         || request instanceof ControllerRequest.ConfirmSession;

@@ -27,7 +27,10 @@ import java.util.Optional;
  * release, which could then never start.
  */
 public final class FeatureLevelChanges {
-  /** A new cluster waits this long for the registrations of its voters. */
+  /**
+   * How long a new cluster waits for all of its voters to register before it continues without
+   * them.
+   */
   public static final long FIRST_NODES_NANOS = 10_000_000_000L;
 
   private final BuildVersion own;
@@ -71,7 +74,8 @@ public final class FeatureLevelChanges {
       common = reachable(image);
       commonSince = now;
     }
-    // A restored cluster begins at the level of its backup.
+    // Set no level while a restore is pending, because a restored cluster must begin at the feature
+    // level of its backup.
     if (common <= level || image.backups().isClosed()) {
       return;
     }
@@ -114,7 +118,10 @@ public final class FeatureLevelChanges {
     return null;
   }
 
-  /** A repeated request succeeds without a change. */
+  /**
+   * Handles an operator's request to raise the feature level to the highest that all nodes support.
+   * A repeated request succeeds without a change.
+   */
   public ControllerResponse raise(MetadataBatchBuilder changes, List<ControllerEffect> effects) {
     MetadataImage image = changes.image();
     FeaturesImage versions = image.versions();
@@ -143,7 +150,11 @@ public final class FeatureLevelChanges {
     return new ControllerResponse.LevelRaised(ErrorCode.NONE, Math.max(level, target));
   }
 
-  /** After a rollback, this node may be the controller before it has registered its own build. */
+  /**
+   * Returns the highest feature level that all nodes support. This node's release is checked
+   * separately, because after a rollback it may become the controller while its registration still
+   * shows the newer release.
+   */
   private int reachable(MetadataImage image) {
     return Math.min(own.maxLevel(), image.versions().commonLevel());
   }

@@ -20,7 +20,10 @@ import java.util.TreeSet;
  * Requests are idempotent, so clients can retry them.
  */
 public final class SettingsChanges {
-  /** Limits the size of a snapshot. */
+  /**
+   * The maximum number of stored sets of settings, quotas and credentials, which bounds the size of
+   * a metadata snapshot.
+   */
   public static final int MAX_OWNERS = 10_000;
 
   private static final int MAX_NAME_LENGTH = 255;

@@ -45,7 +45,7 @@ public sealed interface ControllerEffect {
   /** A decision has thrown this exception, and has appended nothing. */
   record Fault(RuntimeException cause) implements ControllerEffect {}
 
-  /** A message for the operator. */
+  /** Logs a warning for the operator. */
   record Warn(String message) implements ControllerEffect {}
 
   /**
@@ -54,6 +54,6 @@ public sealed interface ControllerEffect {
    */
   record ChangeVoters(VoterChange change) implements ControllerEffect {}
 
-  /** Tells the operator what the controller does by itself. */
+  /** Logs an action of the controller for the operator's information. */
   record Inform(String message) implements ControllerEffect {}
 }

@@ -27,11 +27,13 @@ public sealed interface ControllerInput {
   record Deactivated() implements ControllerInput {}
 
   /**
-   * @param token returned with the answer
+   * @param token identifies the request, and is returned with the reply
    */
   record Requested(long token, ControllerRequest request) implements ControllerInput {}
 
-  /** Like a request, from another core on this node. */
+  /**
+   * A metadata change that other code on this node submits. It gets a reply just as a request does.
+   */
   record Decide(long token, MetadataDecision decision) implements ControllerInput {}
 
   /**
@@ -46,19 +48,19 @@ public sealed interface ControllerInput {
   record Tick() implements ControllerInput {}
 
   /**
-   * Time to look for failed nodes, voters that must be replaced, and uneven load; expected every
-   * 250 ms.
+   * Triggers the check for failed nodes, voters that must be replaced, and uneven load; expected
+   * every 250 ms.
    *
-   * @param voters the latest ones, committed or not
+   * @param voters the quorum's latest voters, even if their change is not committed yet
    * @param lateVoters addresses of the nodes that become voters when they first run
    */
   record Heal(List<Voter> voters, QuorumDescription quorum, List<String> lateVoters)
       implements ControllerInput {}
 
   /**
-   * Time to look whether the feature level must be set or raised; expected every 250 ms.
+   * Triggers the check whether the feature level must be set or raised; expected every 250 ms.
    *
-   * @param voters the latest ones, committed or not
+   * @param voters the quorum's latest voters, even if their change is not committed yet
    */
   record CheckLevel(List<Voter> voters) implements ControllerInput {}
 
@@ -66,8 +68,8 @@ public sealed interface ControllerInput {
    * A replica's answer to {@link ControllerEffect.AskLogEnd}.
    *
    * @param leaderEpoch the partition's leader epoch when the controller asked
-   * @param brokerEpoch the incarnation that was asked
-   * @param lastEpoch leader epoch of its last record; −1 when it has none
+   * @param brokerEpoch the broker's epoch when the controller asked
+   * @param lastEpoch the leader epoch of the replica's last record; −1 if it has none
    */
   record LogEndReported(
       PartitionId partition,

@@ -20,7 +20,7 @@ public final class ControllerRejections {
     return new Failed(error, message.formatted(arguments));
   }
 
-  /** For a request whose decision has thrown. */
+  /** Returns the error response for a request whose handling threw an exception. */
   public static Failed after(RuntimeException fault) {
     return new Failed(UnexpectedServerError.ERROR, UnexpectedServerError.reasonOf(fault));
   }

@@ -23,7 +23,10 @@ import java.util.Set;
  * decides between replicas that can all lead safely.
  */
 public final class LoadedStandbys {
-  /** A new topic's replicas load at about the same time, and need no move. */
+  /**
+   * How long a leader may keep loading before a loaded follower replaces it. A new topic's replicas
+   * finish loading at slightly different times, which should not cause an election.
+   */
   private static final long PATIENCE_NANOS = 2_000_000_000L;
 
   private static final int MAX_MOVES = 100;
@@ -32,14 +35,20 @@ public final class LoadedStandbys {
 
   private final Map<Integer, Set<PartitionId>> callingByBroker = new HashMap<>();
 
-  /** Since when a reassignment has had its new leader, and all of its new replicas in sync. */
+  /**
+   * For each reassignment, the time since which all target replicas have been in sync and one of
+   * them has been the leader.
+   */
   private final Map<PartitionId, Long> handedOverAt = new HashMap<>();
 
   private long reviewedAt;
 
   private final Map<Integer, Set<PartitionId>> byBroker = new HashMap<>();
 
-  /** Since when a follower has been loaded while its leader is not. */
+  /**
+   * For each partition, the time since which a follower has had the state loaded while the leader
+   * has not.
+   */
   private Map<PartitionId, Long> waitingSince = Map.of();
 
   public void reported(int broker, List<PartitionId> loaded, List<PartitionId> calling) {
@@ -81,7 +90,10 @@ public final class LoadedStandbys {
             .anyMatch(id -> mayReport(callingByBroker, id, partition));
   }
 
-  /** After a controller failover, anything is possible until the broker's first heartbeat. */
+  /**
+   * Returns whether the broker has reported the partition. This is also assumed of a broker that
+   * has not yet sent a heartbeat to this controller.
+   */
   private static boolean mayReport(
       Map<Integer, Set<PartitionId>> reports, int broker, PartitionId partition) {
     return !reports.containsKey(broker) || reports.get(broker).contains(partition);
@@ -94,7 +106,10 @@ public final class LoadedStandbys {
         .toList();
   }
 
-  /** Returns the partitions whose reassignments may be waiting, and times their wait for calls. */
+  /**
+   * Returns the state machine and journal partitions whose reassignments still have replicas to
+   * remove. Also starts the timeout for external calls where the target replicas have taken over.
+   */
   public List<PartitionId> reviewReassignments(MetadataImage image, long now) {
     List<PartitionId> moving =
         image.hostings().keySet().stream()
@@ -115,7 +130,10 @@ public final class LoadedStandbys {
     return target.contains(state.leader()) && state.isr().containsAll(target);
   }
 
-  /** The partitions whose leaders stay unloaded, for example because they have older code. */
+  /**
+   * Returns the partitions whose leadership should move, because a follower has loaded the state
+   * and the leader still has not, for example because it runs an older release.
+   */
   public List<PartitionId> toMove(MetadataImage image, long now) {
     Map<PartitionId, Long> stillWaiting = new LinkedHashMap<>();
     byBroker.keySet().retainAll(image.brokers().keySet());

@@ -98,8 +98,8 @@ public final class MetadataBatchBuilder {
   }
 
   /**
-   * Fences all these brokers before any election. So no broker that is fenced in this batch becomes
-   * leader in it.
+   * Fences all these brokers first and elects new leaders afterwards, so that none of them is
+   * elected in the batch that fences it.
    */
   public void fence(Set<Integer> brokers, boolean clean) {
     fence(brokers, clean, false);
@@ -123,7 +123,8 @@ public final class MetadataBatchBuilder {
   public PartitionLeaderElection electionOf(PartitionId partition) {
     TopicImage topic = image.topicsById().get(partition.topicId());
     if (image.backups().fills(topic.id())) {
-      // No replica may lead with a part of the backup, not even after an unclean election.
+      // The topic is still being restored, so treat all brokers as unavailable. Otherwise a replica
+      // with only part of the backup could become the leader, for example in an unclean election.
       return new PartitionLeaderElection(Map.of(), topic.config());
     }
     List<Integer> offline = image.partition(partition).offline();

@@ -10,6 +10,9 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 @FunctionalInterface
 public interface MetadataDecision {
 
-  /** Adds no record if it fails. */
+  /**
+   * Adds the change's records to the batch and returns the response. A rejection must add no
+   * records.
+   */
   ControllerResponse decide(MetadataBatchBuilder changes);
 }

@@ -139,7 +139,10 @@ public final class PartitionLeaderElection {
         state.pinned());
   }
 
-  /** The live replicas that may lead in an unclean election, when no complete replica is alive. */
+  /**
+   * Returns the live replicas if the partition has no leader and an unclean election is allowed,
+   * and otherwise an empty list.
+   */
   public List<Integer> uncleanCandidates(PartitionState state) {
     boolean needsUncleanElection =
         (config.uncleanLeaderElection() || awaitsRecovery(state))
@@ -223,9 +226,10 @@ public final class PartitionLeaderElection {
   }
 
   /**
-   * Completes the state after replicas were removed: they leave ISR and ELR and cannot lead. This
-   * starts a new leader epoch. Otherwise, a removed replica that still fetches could join the ISR
-   * again after it is assigned again, and then delete its data when it learns of the removal.
+   * Computes the partition's next leader, ISR and ELR, and completes its reassignment if possible.
+   * Returns empty if nothing changes. Removing a replica starts a new leader epoch. Otherwise, a
+   * removed replica that still fetches could rejoin the ISR after it is assigned again, and then
+   * delete its data when it learns of the earlier removal.
    */
   private Optional<PartitionState> settle(
       PartitionState before,
@@ -245,7 +249,8 @@ public final class PartitionLeaderElection {
         next == assignment
             ? chosen
             : choose(chosen.leader(), next.replicas(), chosen.isr(), complete);
-    // Only the leadership moves for now, so that the new leader can adopt the running calls.
+    // While an old replica still runs external calls, move only the leadership. The new leader can
+    // then collect the calls' outcomes instead of repeating the calls.
     boolean keepsOldReplicas =
         next != assignment && eligible(completed.leader()) && awaitsCalls.test(assignment);
     Outcome outcome = keepsOldReplicas ? new Outcome(completed.leader(), chosen.isr()) : completed;

@@ -13,8 +13,10 @@ import java.util.Map;
  */
 final class NodeDowntimeTracker {
   /**
-   * @param since the node's last change between up and down
-   * @param earlierNanos the sum of its absences before that
+   * A node's recent outages.
+   *
+   * @param since when the node last went down or came back
+   * @param earlierNanos the node's total downtime before that moment
    */
   private record Streak(boolean isDown, long since, long earlierNanos, int absences) {
     long downNanos(long now) {
@@ -50,17 +52,22 @@ final class NodeDowntimeTracker {
         .forEach(history -> streaks.putIfAbsent(history.id(), new Streak(true, now, 0, 1)));
   }
 
-  /** Only for a node that is down. */
+  /**
+   * Returns whether the node's accumulated downtime has reached the limit. The node must be down.
+   */
   boolean isOverLimit(int node, long now) {
     return streaks.get(node).downNanos(now) >= limitNanos;
   }
 
-  /** The length of the present absence of a node that is down. */
+  /** Returns how long the node's current outage has lasted. The node must be down. */
   long presentNanos(int node, long now) {
     return now - streaks.get(node).since();
   }
 
-  /** Whether a running node was lost in a crash loop, and has not run for long since. */
+  /**
+   * Returns whether a running node appears to be in a crash loop: at least three outages have added
+   * up to the downtime limit, and it has not yet run long enough for them to be forgotten.
+   */
   boolean isOnProbation(int node) {
     Streak streak = streaks.get(node);
     return streak != null && streak.absences() > 2 && streak.earlierNanos() >= limitNanos;

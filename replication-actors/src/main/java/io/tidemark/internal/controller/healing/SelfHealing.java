@@ -79,7 +79,10 @@ public final class SelfHealing {
     this.directories = new DirectoryOffsetRecorder(settings.seenInterval().toNanos());
   }
 
-  /** Returns the effects that must follow the records. */
+  /**
+   * Runs all healing checks once. The returned effects must be executed after the batch is
+   * appended.
+   */
   public List<ControllerEffect> step(Heal input, MetadataBatchBuilder changes, long now) {
     List<ControllerEffect> effects = new ArrayList<>();
     expectedVoters = Math.max(input.voters().size(), input.lateVoters().size());
@@ -91,7 +94,10 @@ public final class SelfHealing {
     return effects;
   }
 
-  /** How many voters the quorum is meant to have; unlimited before the first step. */
+  /**
+   * Returns how many voters the quorum is meant to have, or the largest integer until self-healing
+   * has first run.
+   */
   public int expectedVoters() {
     return expectedVoters;
   }
@@ -148,7 +154,8 @@ public final class SelfHealing {
     wasEven = plan.moves().isEmpty() && plan.running() == 0 && plan.waiting().isEmpty();
     planned = plan.moves().isEmpty() ? image : null;
 
-    // Replicas would otherwise return to a node in a crash loop at each of its starts.
+    // Postpone balancing while a node is in a crash loop. Otherwise replicas would move back to
+    // that node each time it starts.
     boolean isAnyOnProbation = eligible.stream().anyMatch(it -> downtime.isOnProbation(it.id()));
     boolean isStable =
         !isAnyOnProbation && now - unevenSince >= settings.rebalanceDelay().toNanos();

@@ -66,7 +66,10 @@ final class VoterHealing {
     return image.nodes().states().values().stream().anyMatch(it -> it.takesVoteOf() != NOBODY);
   }
 
-  /** Returns the next change of the voters for this successor, if there is one now. */
+  /**
+   * Advances the replacement of a voter by this successor. Returns the voter change to request from
+   * the quorum next, if any.
+   */
   private static Optional<VoterChange> proceed(
       RegisteredBroker successor,
       List<Voter> voters,
@@ -88,14 +91,17 @@ final class VoterHealing {
               "Node %s is a voter now%s"
                   .formatted(id, oldVoterId == id ? "" : ", in place of node " + oldVoterId)));
     } else if (votes) {
-      // A lost successor leaves again, because the others may be no majority without the old voter.
+      // Both nodes are voters now, so remove the old one. If the successor has been marked as lost,
+      // remove it instead, because the running voters might have no majority without the old voter.
       return Optional.of(new VoterChange.Remove(node.lost() ? id : oldVoterId));
     } else if (oldWorks
         && image.nodes().of(oldVoterId).stays()
         && !spreadsVoters(predecessor, successor, voters, image)) {
       changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
     } else if (!node.stays()) {
-      // An old voter that is back with a new directory is still listed, and so is no candidate.
+      // The successor is itself leaving, so choose another. An old voter that has returned with a
+      // new data directory is considered separately, because the search skips the IDs of listed
+      // voters.
       successorOf(oldVoterId, voters, image)
           .or(() -> Optional.ofNullable(predecessor).filter(it -> mayTakeVote(it, image)))
           .ifPresent(
@@ -134,7 +140,7 @@ final class VoterHealing {
     }
   }
 
-  /** After a single node has created the quorum, the other nodes of its settings follow. */
+  /** Selects the next configured voter to add to a quorum that a single node has created. */
   private static void addLateVoter(Heal input, MetadataBatchBuilder changes) {
     candidates(input.voters(), changes.image())
         .filter(it -> input.lateVoters().contains(it.address()))
@@ -183,12 +189,13 @@ final class VoterHealing {
             && image.activeBrokers().stream().allMatch(it -> isListed(it.id(), voters));
     return voters.stream()
         .filter(it -> mayShrink && image.nodes().of(it.id()).mode() == NodeState.Mode.DRAINING)
-        // The quorum refuses to remove a running voter while it needs it in place of a dead one.
+        // Remove dead voters first. The quorum refuses to remove a running voter that it needs for
+        // a majority.
         .min(Comparator.comparing(it -> image.brokers().get(it.id()).eligible()))
         .map(it -> new VoterChange.Remove(it.id()));
   }
 
-  /** Prefers the rack with the fewest other voters. */
+  /** Chooses the node that replaces a voter, preferring the rack with the fewest other voters. */
   private static Optional<RegisteredBroker> successorOf(
       int oldVoterId, List<Voter> voters, MetadataImage image) {
     List<String> racks =

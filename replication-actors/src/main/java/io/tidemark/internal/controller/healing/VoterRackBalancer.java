@@ -63,7 +63,7 @@ final class VoterRackBalancer {
     }
     Comparator<RegisteredBroker> byVotersInRack =
         Comparator.comparingLong(it -> VoterHealing.votersInRackOf(it, voters, image));
-    // The active controller keeps its vote, which saves an election.
+    // Among equal candidates, avoid replacing the active controller, which would cause an election.
     RegisteredBroker voter =
         Collections.max(
             working, byVotersInRack.thenComparing(it -> it.id() != input.quorum().leaderId()));

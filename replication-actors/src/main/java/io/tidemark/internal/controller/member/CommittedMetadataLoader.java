@@ -53,7 +53,7 @@ final class CommittedMetadataLoader {
     apply(batches, quorum.highWatermark());
   }
 
-  /** Skips the records that the image already has. */
+  /** Applies the records below the limit, skipping those that the image already contains. */
   void apply(ByteBuffer batches, long limit) {
     apply(MetadataBatchCodec.change(image, batches, limit, port::decode), false);
   }

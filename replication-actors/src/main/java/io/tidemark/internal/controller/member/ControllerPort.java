@@ -43,7 +43,7 @@ public interface ControllerPort {
 
   long random();
 
-  /** Call {@code timePassed} at this time, or earlier. */
+  /** Schedules a call of the core's {@code timePassed} for this time or earlier. */
   void wakeAt(long deadline);
 
   void persist(LogEvent event);
@@ -52,29 +52,38 @@ public interface ControllerPort {
 
   void answer(ReplicaEffect.ReadAndAnswer read);
 
-  /** Returns the batches if they are in memory. Otherwise null, and {@code wasRead} follows. */
+  /**
+   * Reads batches from the metadata log. If they are not in memory, returns null and passes them to
+   * the core's {@code wasRead} later.
+   */
   ByteBuffer read(long from, long limit, int maxBytes);
 
-  /** The simulator overrides it, to decode each record only once for all nodes. */
+  /**
+   * Decodes a metadata record. The simulator overrides this to decode each record only once for all
+   * nodes.
+   */
   default MetadataRecord decode(byte[] record) {
     return MetadataRecordCodec.decode(record);
   }
 
   void imageChanged(MetadataChange change, boolean isSnapshot);
 
-  /** The address is null without a leader (−1), or while it is unknown. */
+  /**
+   * Tells the local broker which node leads the quorum. The address is null if there is no leader
+   * (−1), or if the leader's address is unknown.
+   */
   void controllerMoved(int leader, String address);
 
-  /** The work on backups runs while this controller is active. */
+  /** Starts or stops the coordination of backups, which runs only on the active controller. */
   void runBackups(boolean active);
 
   void askBackups(ControllerRequest task, Consumer<ControllerResponse> answer);
 
   void report(boolean warning, String message);
 
-  /** A decision has thrown this exception. The controller goes on. */
+  /** Reports an exception that a controller decision threw. The controller keeps running. */
   void fault(RuntimeException cause);
 
-  /** This member must get no further input. */
+  /** Stops this quorum member. The core must receive no further input. */
   void stop(String reason);
 }

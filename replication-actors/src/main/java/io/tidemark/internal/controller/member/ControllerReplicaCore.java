@@ -74,7 +74,7 @@ public class ControllerReplicaCore {
   /**
    * @param applied the metadata that this process has applied before
    */
-  @SuppressWarnings("this-escape") // The filter only keeps the method, and calls it later.
+  @SuppressWarnings("this-escape") // The filter only stores the callback during construction.
   public ControllerReplicaCore(ControllerReplicaComponents parts, MetadataImage applied) {
     this.parts = parts;
     this.me = parts.member();
@@ -94,7 +94,10 @@ public class ControllerReplicaCore {
     return tickAt != Long.MAX_VALUE;
   }
 
-  /** A request to the controller. Those about voters go to the quorum (KIP-853). */
+  /**
+   * Routes a request to the controller, to the backup actor or, if it concerns the voters, to the
+   * quorum (KIP-853).
+   */
   public void requested(ControllerRequest request, Consumer<ControllerResponse> answer) {
     ControllerResponse refusal;
     boolean isForBackups = request instanceof ControllerRequest.RunBackupTask;
@@ -208,7 +211,10 @@ public class ControllerReplicaCore {
     }
   }
 
-  /** Ticks are short only after a change, and before a session ends. */
+  /**
+   * Returns when the next tick is due. Ticks are more frequent shortly after a commit, and when a
+   * broker's session is about to expire.
+   */
   private long nextTick(long now) {
     boolean isBusy = now < busyUntil || parts.controller().fencesBy(now + IDLE_TICK_NANOS);
     return now + (isBusy ? TICK_NANOS : IDLE_TICK_NANOS);

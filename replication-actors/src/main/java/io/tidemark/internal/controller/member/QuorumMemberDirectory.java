@@ -15,7 +15,7 @@ public interface QuorumMemberDirectory {
   /** The ID of the cluster to which the directory's data belongs; null for a new directory. */
   UUID clusterId();
 
-  /** The generation of the quorum to which it belongs. */
+  /** Returns the quorum generation that is stored in the directory. */
   long generation();
 
   /** Stores a higher generation. {@link #generation} returns it when it is durable. */
@@ -39,10 +39,14 @@ public interface QuorumMemberDirectory {
   void rejected(String reason);
 
   /**
-   * Another node runs with this new directory's broker ID. If it stays, this one fails for good.
+   * Reports that another running node has the broker ID of this node, whose directory is new. This
+   * node fails permanently if the conflict persists.
    */
   void idIsTaken(String reason);
 
-  /** The node's other messages and its connections use this check from now on. */
+  /**
+   * Publishes the updated identity check, which the rest of the node applies to its messages and
+   * connections.
+   */
   void identityChanged(ClusterIdentityCheck check);
 }

@@ -29,7 +29,10 @@ final class QuorumMemberIdentity {
    */
   private static final long WORKS_NANOS = 10_000_000_000L;
 
-  /** For this long, a new node prefers a cluster whose settings agree with its own. */
+  /**
+   * How long a new node waits for a cluster with the same voter settings before it considers
+   * joining a cluster with different ones.
+   */
   private static final long CHOICE_NANOS = 2_000_000_000;
 
   private final ControllerReplicaComponents parts;
@@ -37,13 +40,17 @@ final class QuorumMemberIdentity {
   private final List<Integer> voters;
   private final ClusterIdMajorityCheck majorityCheck;
 
-  /** The cluster that a new node follows, before its metadata says so. */
+  /**
+   * The cluster that a new node has accepted, used until its directory or metadata has a cluster
+   * ID.
+   */
   private UUID chosenClusterId;
 
   private long chooseAt = Long.MAX_VALUE;
 
   /**
-   * Only records from this offset on show that the quorum works; -1 before the log is recovered.
+   * The highest metadata offset seen so far; -1 before the log is recovered. It starts at the
+   * recovered log's end, so that replaying old records is not mistaken for a working quorum.
    */
   private long knownOffset = -1;
 
@@ -57,7 +64,10 @@ final class QuorumMemberIdentity {
     this.voters = NodeIdentity.hashesOf(parts.member().voterAddresses());
   }
 
-  /** Call it after each change of the log or the metadata. */
+  /**
+   * Rebuilds and publishes the identity check. Call this after each change of the log or the
+   * metadata.
+   */
   void update() {
     LogState log = parts.quorum().log();
     long applied = image.get().nextOffset();
@@ -84,7 +94,10 @@ final class QuorumMemberIdentity {
     return new ClusterIdentityCheck(self(), image.get(), metAt, now < worksUntil, isVouched);
   }
 
-  /** Whether this node is new, and has refused a cluster for some time. */
+  /**
+   * Returns whether this node still belongs to no cluster after the wait for one with matching
+   * voter settings has elapsed.
+   */
   boolean isUndecided() {
     return cluster() == null && parts.port().now() >= chooseAt;
   }
@@ -128,7 +141,10 @@ final class QuorumMemberIdentity {
     return known != null ? known : chosenClusterId;
   }
 
-  /** A new node stays with the first cluster that it accepts. */
+  /**
+   * Checks a peer's identity, and returns the rejection, if any. A node without a cluster ID adopts
+   * the cluster of the first peer that has one and is accepted.
+   */
   Optional<IdentityCheck.Rejection> meet(NodeIdentity peer, boolean wasAsked) {
     if (cluster() == null) {
       majorityCheck.heard(peer);

@@ -53,16 +53,19 @@ public final class QuorumMessageFilter {
   private final QuorumMemberIdentity identity;
   private final Consumer<QuorumInput> quorum;
 
-  /** The addresses of the voters in the settings that reject this node. */
+  /** The addresses of the configured voters that have rejected this node. */
   private final Set<String> rejecting = new HashSet<>();
 
-  /** The address of a member whose settings name only itself; null for none. */
+  /** The address of a peer that is configured as its own only voter; null if none is known. */
   private String founder;
 
   private boolean isOpen;
   private long warnAt;
 
-  /** The highest generation above its own that this member has met, and its progress then. */
+  /**
+   * The highest newer generation that this node has seen. The next field holds the node's metadata
+   * offset at that moment, which shows whether its own quorum has committed anything since.
+   */
   private long rivalGeneration;
 
   private long progressAtRival;
@@ -78,17 +81,23 @@ public final class QuorumMessageFilter {
     this.quorum = quorum;
   }
 
-  /** Each message to another member carries it. */
+  /** Returns the identity that this node attaches to each message to another quorum member. */
   public NodeIdentity self() {
     return identity.self();
   }
 
-  /** False until this member has read its own metadata, without which it cannot notice a copy. */
+  /**
+   * Returns whether the filter accepts requests. It drops them until this node has loaded its
+   * metadata, which it needs to detect a cloned or rolled-back directory.
+   */
   public boolean isOpen() {
     return isOpen;
   }
 
-  /** Call it after each change of the log or the metadata. */
+  /**
+   * Refreshes this node's identity, and opens the filter once the metadata is loaded. Call this
+   * after each change of the log or the metadata.
+   */
   void update() {
     identity.update();
     if (!isOpen && parts.quorum().log() != null && check.expectationOf(null).isPresent()) {
@@ -109,7 +118,8 @@ public final class QuorumMessageFilter {
   }
 
   public void greeted(HelloRequest hello, Sender<HelloResponse> sender) {
-    // A recovered cluster also invites addresses that it only knows from the past.
+    // Only an invitation in generation 0 shows that this node belongs to the sender's cluster.
+    // After a forced recovery, a cluster also invites former addresses, which may have been reused.
     NodeIdentity peer = sender.identity();
     if (me.namesOnlyItself()
         && hello.invites()
@@ -123,14 +133,14 @@ public final class QuorumMessageFilter {
         token -> new QuorumInput.HelloArrived(token, hello));
   }
 
-  /** A message that needs no answer. */
+  /** Checks and delivers a one-way message from a peer. */
   public void told(NodeIdentity from, QuorumInput message) {
     if (isOpen && admits(from, false, reason -> {})) {
       deliver(from, message);
     }
   }
 
-  /** The answer to a request of this member. */
+  /** Checks and delivers a peer's response to a request of this node. */
   public void answered(NodeIdentity from, QuorumInput answer) {
     if (admits(from, true, reason -> {})) {
       if (answer instanceof QuorumInput.HelloAnswered it && leadsWithOwnId(it.response())) {
@@ -156,7 +166,7 @@ public final class QuorumMessageFilter {
         && !other.address().equals(me.address());
   }
 
-  /** Another member has refused a request. */
+  /** Handles a peer's reply that this node's generation or data directory is outdated. */
   public void outdated(NodeIdentity from, Expectation expected) {
     if (admits(from, true, reason -> {})) {
       updateDirectory(check.expected(expected));
@@ -313,12 +323,17 @@ public final class QuorumMessageFilter {
     }
   }
 
-  /** A message to a member whose address is unknown is lost. */
+  /**
+   * Passes the member's address to the callback, or drops the message if the address is unknown.
+   */
   void to(int member, Consumer<String> send) {
     Optional.ofNullable(parts.quorum().addressOf(member)).ifPresent(send);
   }
 
-  /** At the start, so that this member learns of a newer generation before its first election. */
+  /**
+   * Sends a hello request to the other voters at startup, so that this node learns of a newer
+   * generation before its first election.
+   */
   private void greet(List<Voter> voters) {
     Stream.concat(me.voterAddresses().stream(), voters.stream().map(Voter::address))
         .filter(address -> !voters.isEmpty() && !address.equals(me.address()))

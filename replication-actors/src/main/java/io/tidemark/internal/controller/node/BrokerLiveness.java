@@ -40,7 +40,7 @@ public final class BrokerLiveness {
   private final ClockMedianTracker clocks;
 
   /**
-   * @param firstOffset of this controller's records
+   * @param firstOffset the metadata log offset at which this controller's records begin
    */
   public BrokerLiveness(
       BrokerSessions sessions,
@@ -92,8 +92,9 @@ public final class BrokerLiveness {
   }
 
   /**
-   * Confirms a session after a record that was written after the request is committed. So any later
-   * controller was elected after the request, and gives the broker a full session from then on.
+   * Renews a broker's lease. A no-op record delays the reply until the quorum has committed
+   * something after the request. This proves that any later controller is elected after the
+   * request, and that controller grants the broker a full session timeout.
    */
   public ControllerResponse confirm(
       ConfirmSession request, MetadataBatchBuilder changes, long nowNanos) {

@@ -76,8 +76,8 @@ public final class BrokerRegistration {
     }
     boolean sameData = known == null || known.directoryId().equals(request.directoryId());
     if (!sameData && !known.fenced() && sessions.isValid(id, nowNanos)) {
-      // Only a new directory is refused for good. One with data may be the rightful owner of the
-      // ID.
+      // Only a node with a new data directory is rejected permanently, because a node with data may
+      // be the rightful owner of the broker ID.
       boolean isFinal =
           request.clusterId() == null
               && !request.address().equals(known.address())
@@ -90,7 +90,8 @@ public final class BrokerRegistration {
           known.directoryId());
     }
     if (known != null && request.metadataOffset() <= known.epoch()) {
-      // A dead process never reads its successor's registration, so its late request ends here.
+      // Keep a delayed request of a dead process from replacing its successor's registration. The
+      // dead process cannot have read that registration.
       return refuse(
           ErrorCode.INVALID_UPDATE_VERSION,
           "broker %s has not read its last registration at offset %s yet; try again",

@@ -38,15 +38,18 @@ public final class BrokerSessions {
     this.ranAt = nowNanos;
   }
 
-  /** Call it before each input of the controller. */
+  /**
+   * Detects and adds up the controller's own pauses. Call this before each input of the controller.
+   */
   public void controllerRuns(long nowNanos) {
     pausedNanos += Math.max(0, nowNanos - ranAt - MAX_STEP_NANOS);
     ranAt = nowNanos;
   }
 
   /**
-   * @param lastHeartbeatNanos by a clock without the controller's pauses
-   * @param statusOffset the controller's last decision about the broker is below this offset
+   * @param lastHeartbeatNanos the time of the last heartbeat, on a clock that excludes the
+   *     controller's pauses
+   * @param statusOffset the metadata log's end offset after the last change of the broker's status
    */
   private record Session(long lastHeartbeatNanos, long statusOffset) {}
 
@@ -55,7 +58,8 @@ public final class BrokerSessions {
   }
 
   /**
-   * @param nanos when the broker was last current, or first reported this offset
+   * @param nanos when the broker was last caught up with the metadata log, or first reported this
+   *     offset
    */
   private record Progress(long metadataOffset, boolean isCurrent, long nanos) {}
 
@@ -69,9 +73,9 @@ public final class BrokerSessions {
   }
 
   /**
-   * Returns whether the broker has read none of the committed metadata that it lacks, for one and a
-   * half sessions. Its link may be broken in one direction. It would go on leading without learning
-   * of any change of the in-sync replicas, so its requests must not renew its session.
+   * Returns whether the broker is behind in the metadata log and has made no progress for 1.5
+   * session timeouts, for example because of a one-way network partition. It would keep leading
+   * without learning of ISR changes, so its requests must not renew its session.
    */
   boolean isStale(int brokerId, long nowNanos) {
     Progress last = progress.get(brokerId);
@@ -83,8 +87,9 @@ public final class BrokerSessions {
   private record CompetingIncarnation(UUID incarnation, long sinceNanos) {}
 
   /**
-   * Notes another process that wants this broker's ID. Returns whether the broker has sent
-   * heartbeats for a whole session since, so that the other one is no replacement.
+   * Records that another process wants this broker's ID. Returns whether the registered broker has
+   * kept sending heartbeats for a full session timeout since then, which shows that the other
+   * process is a duplicate rather than a replacement.
    */
   boolean outlasts(int brokerId, UUID incarnation, long nowNanos) {
     long now = nowNanos - pausedNanos;

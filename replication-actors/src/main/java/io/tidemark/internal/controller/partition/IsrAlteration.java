@@ -154,8 +154,8 @@ public final class IsrAlteration {
   }
 
   /**
-   * Rejects a request with a newer epoch than the active controller has: it must come from a newer
-   * controller.
+   * Rejects a request whose epoch is higher than this controller knows. Only a newer controller can
+   * have assigned that epoch.
    */
   private static ControllerResponse behind(
       AlterPartition request, String which, int theirs, int ours) {

@@ -19,12 +19,15 @@ import java.util.function.Predicate;
  * next periodic run. Its leadership moves about one second after that broker has joined the ISR.
  */
 public final class LeaderRebalancer {
-  /** Limits the moves at a time, because each one interrupts a partition's writes for a moment. */
+  /**
+   * The maximum number of leaderships to move at once, because each move briefly interrupts a
+   * partition's writes.
+   */
   static final int MAX_MOVES = 100;
 
   /**
-   * A broker with more replicas out of sync gets no leaderships. It is still opening and filling
-   * its logs, and the first write of a new leader would wait behind that.
+   * A broker gets no leaderships while more than this many of its replicas are out of sync. It is
+   * still opening its logs and catching up, which would delay its first writes as a leader.
    */
   private static final int MAX_BEHIND = 100;
 
@@ -33,7 +36,7 @@ public final class LeaderRebalancer {
   private final long intervalNanos;
   private long nextAt;
 
-  /** The time of a step for new partitions only. */
+  /** When the next extra run is due, which moves only the leaderships of new partitions. */
   private long earlyAt = Long.MAX_VALUE;
 
   public LeaderRebalancer(long intervalNanos, long now) {
@@ -77,7 +80,10 @@ public final class LeaderRebalancer {
     return behind;
   }
 
-  /** Returns false when it has reached the limit of moves. */
+  /**
+   * Moves the selected partitions' leaderships towards their preferred leaders. Returns false if it
+   * stopped at the limit of moves.
+   */
   private static boolean move(MetadataBatchBuilder changes, Predicate<PartitionState> shouldMove) {
     Map<Integer, Integer> behind = replicasBehind(changes.image());
     int moves = 0;

@@ -110,8 +110,9 @@ public final class OfflineReplicas {
   }
 
   /**
-   * A replica with a damaged log no longer counts as complete, so that it may replace the log. This
-   * needs another live replica with all committed records: the last such replica keeps its log.
+   * Takes a replica with a damaged log offline and removes it from the ISR and the eligible leader
+   * replicas, so that it may replace its log. Nothing happens unless another live replica is in
+   * sync, because the damaged log may be the last copy of committed records.
    */
   private static void markDamaged(PartitionId partition, int id, MetadataBatchBuilder changes) {
     PartitionState state = changes.image().partition(partition);

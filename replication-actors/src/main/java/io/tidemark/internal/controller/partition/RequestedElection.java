@@ -49,7 +49,10 @@ public final class RequestedElection {
             changes.image().nameOf(partition));
   }
 
-  /** The broker repeats the request until there is a leader, also at a new controller. */
+  /**
+   * Requests an unclean election. The response is a retriable error until the partition has a
+   * leader, so the broker repeats the request, even across a controller failover.
+   */
   private static ControllerResponse anyReplica(
       PartitionId partition, UncleanElections unclean, MetadataBatchBuilder changes) {
     PartitionState state = changes.image().partition(partition);

@@ -40,7 +40,10 @@ public final class UncleanElections {
   /** Maximum number of elections at the same time; others wait. */
   static final int MAX_AT_ONCE = 500;
 
-  /** After a forced recovery, the other nodes need this many timeouts to start. */
+  /**
+   * The factor by which the timeout grows after a forced quorum recovery, to give the other nodes
+   * time to start.
+   */
   static final int RECOVERY_TIMEOUTS = 15;
 
   private static final String LOST =
@@ -60,7 +63,10 @@ public final class UncleanElections {
 
   private final Map<PartitionId, Poll> polls = new HashMap<>();
 
-  /** Each request of an operator is valid for one poll. */
+  /**
+   * The partitions for which an operator has requested an unclean election. A request expires when
+   * the wait for the replicas' log ends times out.
+   */
   private final Set<PartitionId> requested = new HashSet<>();
 
   private static final class Poll {
@@ -112,7 +118,7 @@ public final class UncleanElections {
   void request(PartitionId partition) {
     seen = null;
     if (requested.add(partition)) {
-      // A poll after a forced recovery would wait much longer.
+      // Restart any running poll, which may have the much longer timeout of a forced recovery.
       polls.remove(partition);
     }
   }
@@ -177,7 +183,8 @@ public final class UncleanElections {
       boolean suffices =
           isRecovery ? hasOldLog(poll, state, changes.image()) : !poll.ends.isEmpty();
       if (all && !suffices && !election.allowsUncleanElection()) {
-        // It is asked again when a node restarts, perhaps with its old disk.
+        // All replicas are empty, so stop polling. Polling resumes when a node restarts, perhaps
+        // with its old disk.
         next.remove();
         polls.remove(partition);
         effects.add(new Warn(LOST.formatted(changes.image().nameOf(partition))));
@@ -218,7 +225,7 @@ public final class UncleanElections {
     return changes.image().brokers().get(broker).epoch();
   }
 
-  /** Among equal logs, selects the first in the order of the assignment. */
+  /** Returns the candidate with the most recent log. Ties go to the first in the assignment. */
   private static int furthest(List<Integer> candidates, Map<Integer, LogEnd> ends) {
     int best = -1;
     for (int id : candidates) {

@@ -35,7 +35,7 @@ public final class NodeReplicaCounts {
 
   private final MetadataImage image;
 
-  /** The active nodes that run. */
+  /** The IDs of the running nodes that have storage and are not being drained. */
   private final List<Integer> nodes;
 
   private final boolean hasRacks;
@@ -128,7 +128,10 @@ public final class NodeReplicaCounts {
     return image.assignments().getOrDefault(node, HashTreePSet.empty()).stream();
   }
 
-  /** A full node falls out of sync, so only the other replicas must be in sync. */
+  /**
+   * Returns the partitions that may move off a node whose disk is full. Such a node falls out of
+   * sync, so only the other replicas must be in the ISR.
+   */
   List<PartitionId> removableFrom(int node) {
     return on(node)
         .filter(
@@ -155,7 +158,8 @@ public final class NodeReplicaCounts {
   }
 
   /**
-   * Replaces one replica. It prefers a sound disk, an unused rack, and few replicas, in this order.
+   * Returns the replica list with one node replaced, or empty if no node can take the replica. It
+   * prefers a node without offline replicas, then an unused rack, then the fewest replicas.
    */
   Optional<List<Integer>> withSuccessor(List<Integer> target, int from) {
     return nodes.stream()
@@ -167,7 +171,11 @@ public final class NodeReplicaCounts {
         .map(to -> replaced(target, from, to));
   }
 
-  /** Adds up to so many replicas. It chooses as for a successor, but prefers the type's hosts. */
+  /**
+   * Returns the partition's replicas plus up to {@code count} new ones. It prefers nodes without
+   * offline replicas, then nodes that run the state machine type, then unused racks, then the
+   * fewest replicas.
+   */
   List<Integer> withMore(PartitionId id, int count) {
     List<Integer> target = new ArrayList<>(image.partition(id).replicas());
     List<Integer> preferred = hosts.getOrDefault(id.topicId(), nodes);
@@ -185,7 +193,10 @@ public final class NodeReplicaCounts {
     return List.copyOf(target);
   }
 
-  /** The partitions of types that run on some node, but on none of their own replicas. */
+  /**
+   * Returns the partitions whose state machine type runs on some node, but on no node that has a
+   * replica of the partition.
+   */
   List<PartitionId> withoutHost() {
     return hosts.keySet().stream()
         .flatMap(it -> image.partitionsOf(image.topicsById().get(it).name()).stream())
@@ -193,11 +204,15 @@ public final class NodeReplicaCounts {
         .toList();
   }
 
-  /** Replaces one replica by a node that runs the type; one that is down, if there is one. */
+  /**
+   * Returns the replica list with one node replaced by a node that runs the state machine type. A
+   * replica whose node is down is replaced first.
+   */
   Optional<List<Integer>> withHost(PartitionId id) {
     PartitionState state = image.partition(id);
     List<Integer> target = ReplicaAssignment.of(state).target();
-    // A new target would drop an added replica immediately.
+    // Keep in-sync replicas that the running reassignment has added. Changing the target would drop
+    // them at once, before their replacement is in sync.
     Optional<Integer> leaving =
         target.stream()
             .filter(it -> !(state.adding().contains(it) && state.isr().contains(it)))
@@ -212,7 +227,10 @@ public final class NodeReplicaCounts {
                 .map(to -> replaced(target, from, to)));
   }
 
-  /** Returns whether a move leaves as many replicas that can run the partition's machines. */
+  /**
+   * Returns whether the move keeps at least as many replicas on nodes that run the partition's
+   * state machine type.
+   */
   boolean keepsHosts(PartitionId id, List<Integer> target) {
     return !hosts.containsKey(id.topicId())
         || hostsIn(id, target) >= hostsIn(id, ReplicaAssignment.of(image.partition(id)).target());
@@ -226,7 +244,11 @@ public final class NodeReplicaCounts {
     return !target.contains(node) && image.nodes().of(node).disk() == NodeState.Disk.FREE;
   }
 
-  /** Each such move lowers the sum of the squared loads, so the moves come to an end. */
+  /**
+   * Returns whether moving a replica between these nodes improves the balance without using fewer
+   * racks. Their replica counts must differ by at least two, or replicas would move back and forth
+   * forever.
+   */
   boolean evensOut(List<Integer> target, int from, int to) {
     return of(from) - of(to) >= 2
         && nodes.contains(to)
@@ -236,7 +258,8 @@ public final class NodeReplicaCounts {
   }
 
   /**
-   * A move from the fullest node to the emptiest, of the topic that is most uneven between them.
+   * Finds a move from the most loaded to the least loaded node possible, choosing the topic whose
+   * replica counts differ most between the two.
    */
   Optional<Move> mostUsefulMove() {
     List<Integer> leastLoadedFirst =

@@ -43,8 +43,8 @@ final class PreferredLeaderPlanner {
    * The last step of a chain of leadership transfers.
    *
    * @param previous null for the first step
-   * @param sourceCount how many of this topic's partitions the node leads that ends up with one
-   *     less
+   * @param sourceCount the number of this topic's preferred leaderships on the node that loses one
+   *     through the chain
    */
   private record Transfer(
       Transfer previous,
@@ -53,7 +53,11 @@ final class PreferredLeaderPlanner {
       int from,
       int to,
       int sourceCount) {
-    /** At 1, a chain that ends here leaves the topic as even as it was. Above 1, it improves it. */
+    /**
+     * Returns how many more of the topic's partitions the source node leads than the destination.
+     * At 1, a chain that ends here leaves the topic's balance unchanged. Above 1, it improves the
+     * balance.
+     */
     int difference() {
       return sourceCount - topic.ledBy(to).size();
     }
@@ -89,7 +93,10 @@ final class PreferredLeaderPlanner {
     }
   }
 
-  /** Returns the moves of whole chains, up to the chain that reaches the limit. */
+  /**
+   * Plans moves until their number reaches the limit. The last chain is never cut short, so the
+   * result can exceed the limit.
+   */
   static List<Move> balance(MetadataImage image, NodeReplicaCounts loads, int limit) {
     PreferredLeaderPlanner planner = new PreferredLeaderPlanner(image, loads);
     for (TopicLeaders topic : planner.topics.values()) {

@@ -73,7 +73,7 @@ public record ReassignmentPlan(List<Move> moves, int running, Map<Obstacle, Inte
       this.text = text;
     }
 
-    /** Continues "… wait, because". */
+    /** Returns the reason as a clause that follows "because" in a status message. */
     public String text() {
       return text;
     }

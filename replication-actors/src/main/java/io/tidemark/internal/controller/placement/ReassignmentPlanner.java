@@ -43,7 +43,10 @@ public final class ReassignmentPlanner {
   private final long downNodeCount;
   private int running;
 
-  /** The running moves that can finish. Others do not use up the limit. */
+  /**
+   * The number of running reassignments that are making progress. Blocked ones do not count towards
+   * the limit of concurrent moves.
+   */
   private int progressing;
 
   private ReassignmentPlanner(MetadataImage image) {
@@ -137,12 +140,15 @@ public final class ReassignmentPlanner {
     }
   }
 
-  /** Replaces all leaving replicas in one move, because a move ends only when all are in sync. */
+  /**
+   * Replaces all replicas on lost or draining nodes in one move, because a reassignment completes
+   * only when all of its target replicas are in sync.
+   */
   private void replace(PartitionId id, Purpose purpose) {
     PartitionState state = image.partition(id);
     List<Integer> before = ReplicaAssignment.of(state).target();
-    // A new target would drop an added replica immediately. If it is in sync, it leaves in a later
-    // move.
+    // An in-sync replica that the running reassignment has added must leave in a later move.
+    // Changing the target now would drop it before its replacement is in sync.
     List<Integer> leaving =
         before.stream()
             .filter(it -> !image.nodes().of(it).stays())
@@ -187,7 +193,10 @@ public final class ReassignmentPlanner {
     return mayShrink ? kept : before;
   }
 
-  /** The minimum of in-sync replicas rises only when the move ends, so writes continue. */
+  /**
+   * Adds the replicas that a partition lacks. Its minimum ISR size rises only when the reassignment
+   * completes, so writes continue meanwhile.
+   */
   private void grow(PartitionId id) {
     PartitionState state = image.partition(id);
     if (loads.isMoved(id)
@@ -239,7 +248,10 @@ public final class ReassignmentPlanner {
     }
   }
 
-  /** One replica at a time, because their sizes are not known here. */
+  /**
+   * Moves a replica off the node if its disk is full. Only one moves at a time, because the planner
+   * does not know how much space each replica frees.
+   */
   private void relieveIfFull(int node) {
     if (!isFull(node) || withdrawMoveTo(node) || shedding.contains(node)) {
       return;
@@ -288,7 +300,10 @@ public final class ReassignmentPlanner {
     return false;
   }
 
-  /** Without a leader, any replica may have the longest log. */
+  /**
+   * Returns whether the node's replica is new and still catching up, so that it can be dropped
+   * safely. That is never so in a leaderless partition, where any replica may have the longest log.
+   */
   private static boolean isUnfinishedCopy(PartitionState state, int node) {
     return state.adding().contains(node)
         && !state.isr().contains(node)
@@ -326,7 +341,7 @@ public final class ReassignmentPlanner {
     return image.partition(id).replicas();
   }
 
-  /** Null when a move may start. */
+  /** Returns why no further move may start now, or null if one may. */
   private Obstacle obstacle() {
     if (image.settings().areMovesPaused()) {
       return Obstacle.PAUSED;

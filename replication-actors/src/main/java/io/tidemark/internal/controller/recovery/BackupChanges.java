@@ -47,7 +47,10 @@ import java.util.function.UnaryOperator;
  */
 public final class BackupChanges {
 
-  /** A batch ends after this many records, or after the topic that has exceeded them. */
+  /**
+   * Once a metadata batch has this many records, no further topic is added. A topic is never split
+   * across batches.
+   */
   private static final int BATCH_RECORDS = 500;
 
   private static final ControllerResponse DONE = new ControllerResponse.Done(ErrorCode.NONE);
@@ -91,14 +94,19 @@ public final class BackupChanges {
     };
   }
 
-  /** Null if the metadata allows a restore of the whole cluster. */
+  /**
+   * Returns a rejection if the metadata shows that the cluster has been used, or null if a whole
+   * backup may be restored into it.
+   */
   public static ControllerResponse refuseRestore(MetadataImage image) {
     if (image.backups().topics().isEmpty()
         && image.topicsByName().keySet().stream().anyMatch(TopicName::isOfJournal)) {
-      // An entity that has recovered would keep its empty state.
+      // An entity that has already recovered from the empty journal would not see its restored
+      // events.
       return notEmpty("entities have used its journal");
     }
-    // The backup's logs may know the same ID, and would drop this producer's batches as retries.
+    // A producer ID that this cluster has assigned may also occur in the backup. The restored logs
+    // would then drop that producer's batches as duplicates.
     return image.nextProducerId() > 0 || !image.backups().topics().isEmpty()
         ? notEmpty("producers have used it, or it was restored before")
         : null;
@@ -157,8 +165,9 @@ public final class BackupChanges {
   }
 
   /**
-   * Adds the next settings, ACLs and topics that the cluster lacks. Settings that it has stay. An
-   * empty topic gives way to the backup's, because offsets and transactions name topics by ID.
+   * Adds the next batch of the backup's settings, ACLs and topics. The cluster's existing settings
+   * take precedence. An empty topic with the same name is replaced, because restored offsets and
+   * transactions refer to topics by ID.
    *
    * @param voters the number of voters. A topic is created only when this many brokers are
    *     registered, or as many as its replication factor if that is lower
@@ -215,7 +224,8 @@ public final class BackupChanges {
         .hostings()
         .forEach(
             (topic, hosts) -> {
-              // Without hosts, so that the nodes declare their types again for the restored topics.
+              // Omit the nodes that ran the type, so that this cluster's nodes declare their state
+              // machine types again for the restored topics.
               StateMachineHosts restored =
                   new StateMachineHosts(hosts.removals(), hosts.newest(), List.of());
               if (!restored.equals(image.hosting(topic))) {
@@ -257,7 +267,9 @@ public final class BackupChanges {
     };
   }
 
-  /** Adds a topic without leaders, and returns null; or refuses it. */
+  /**
+   * Creates one of the backup's topics, without leaders. Returns a rejection, or null on success.
+   */
   private static ControllerResponse add(
       BackupManifest manifest,
       TopicImage topic,
@@ -322,7 +334,10 @@ public final class BackupChanges {
         manifest.backup().timeMs(), changes.image().backups().origin().sinceMs());
   }
 
-  /** The replicas that must be complete before their partition gets a leader. */
+  /**
+   * Returns the replicas that must finish downloading the backup before the partition gets a
+   * leader.
+   */
   public static List<Integer> liveReplicas(PartitionId partition, MetadataImage image) {
     PartitionState state = image.partition(partition);
     return state.replicas().stream()
@@ -347,7 +362,8 @@ public final class BackupChanges {
       changes.add(new MetadataRecord.TopicRestored(topic.id(), false));
       for (PartitionId id : partitions) {
         if (PartitionLeaderElection.awaitsRecovery(image.partition(id))) {
-          // The lost quorum may have opened it already. An unclean election finds the longest log.
+          // Before the forced recovery, the lost quorum may already have opened this partition for
+          // writes. Leave it to an unclean election, which finds the longest log.
           continue;
         }
         Set<Integer> isr = Set.copyOf(liveReplicas(id, image));
@@ -387,7 +403,8 @@ public final class BackupChanges {
             : DONE;
       }
       if (restore.whole()) {
-        // Until its check has ended, the cluster may have data of its own.
+        // Until the cluster is known to be empty, it may have data of its own, so unblock its
+        // writes instead of leaving it closed.
         return restore.phase() == Phase.CHECKING && !before.isClosed()
             ? checked(null, false).decide(changes)
             : enter(restore, Phase.CANCELLED, changes);

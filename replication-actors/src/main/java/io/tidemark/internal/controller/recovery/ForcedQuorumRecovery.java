@@ -36,20 +36,23 @@ import java.util.UUID;
  */
 public final class ForcedQuorumRecovery {
   /**
-   * More than the elections that a survivor can have missed, but far less than the jump that {@link
-   * EpochLimits} treats as corruption.
+   * How far epochs jump ahead. This is more than the elections that a survivor can have missed, but
+   * far less than the jump that {@link EpochLimits} treats as corruption.
    */
   public static final int EPOCH_LEAP = PartitionState.EPOCH_LEAP;
 
-  /** For the offsets, which are also the brokers' epochs, and for producer IDs. */
+  /**
+   * How far producer IDs and metadata offsets jump ahead. The offsets also serve as broker epochs.
+   */
   static final long OFFSET_LEAP = 1_000_000_000;
 
   private ForcedQuorumRecovery() {}
 
   /**
-   * A generation is above all earlier ones, also those that a restored directory has never seen.
+   * Returns the generation number of the rebuilt quorum. It is based on the wall clock, so that it
+   * also exceeds generations that a directory restored from an old copy has never seen.
    *
-   * @param wallClockMs since the epoch
+   * @param wallClockMs the current time in ms since 1970
    */
   public static long nextGeneration(long known, long wallClockMs) {
     return Math.max(known + 1, wallClockMs);
@@ -77,7 +80,8 @@ public final class ForcedQuorumRecovery {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
     changes.add(new MetadataRecord.ClusterNamed(cluster));
     changes.add(new MetadataRecord.BackupsChanged(BackupStatus.OFF));
-    // A restore must not take it for the successor of the original's ancestors.
+    // Clear the restore history, so that a later restore does not mistake the fork for the
+    // successor of the clusters from which the original was restored.
     changes.add(new MetadataRecord.OriginChanged(RestoreOrigin.NONE.with(RestoreOrder.NONE, true)));
     changes.add(new MetadataRecord.StoreWriterChanged(StoreOwnership.NONE));
     return changes.image();
@@ -94,7 +98,8 @@ public final class ForcedQuorumRecovery {
       changes.add(new MetadataRecord.BrokerFenced(broker.id(), broker.epoch(), true));
     }
     changes.changeNode(survivor, node -> node.takingVoteOf(NodeState.NOBODY));
-    // Their places stay open: for nodes with the same IDs, or else for other nodes.
+    // Mark the lost voters for replacement, so that the quorum regains its size with nodes that
+    // have the same IDs, or else with other nodes.
     List<Integer> lost =
         new ArrayList<>(
             voters.stream().map(Voter::id).filter(image.brokers()::containsKey).toList());
@@ -127,7 +132,10 @@ public final class ForcedQuorumRecovery {
     return hasLeft || state.isr().contains(survivor) || state.elr().contains(survivor);
   }
 
-  /** A node has started without its log of the partition. */
+  /**
+   * Handles a node that has started without its log of the partition. If it is the survivor, its
+   * empty log no longer counts as proof that the partition had no records.
+   */
   public static void logLost(int brokerId, PartitionId id, MetadataBatchBuilder changes) {
     if (brokerId == changes.image().nodes().survivor()
         && PartitionLeaderElection.awaitsRecovery(changes.image().partition(id))) {

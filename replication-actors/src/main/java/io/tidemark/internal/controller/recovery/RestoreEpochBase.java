@@ -43,7 +43,8 @@ record RestoreEpochBase(long backupMs, long restoreMs) {
   private long after(long inBackup, long perSecond) {
     long least = inBackup + MIN_EPOCHS * perSecond;
     long byClock = (restoreMs - FIRST_MS) / 1_000 * perSecond;
-    // Soon after an earlier restore, the least number is ahead of the clock.
+    // Soon after an earlier restore, the minimum exceeds the value derived from the clock. Adding
+    // the backup's age keeps two restores of the same backup from getting the same value.
     long byAge = least + (restoreMs - backupMs) / 1_000 * perSecond;
     return Math.max(least, Math.min(Math.max(byClock, byAge), MAX_EPOCH_BY_CLOCK * perSecond));
   }

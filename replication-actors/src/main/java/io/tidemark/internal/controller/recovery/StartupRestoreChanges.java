@@ -77,7 +77,7 @@ public final class StartupRestoreChanges {
         : null;
   }
 
-  /** Null if the request may be decided. */
+  /** Returns a rejection if the request must wait for the restore, and otherwise null. */
   public static ControllerResponse refusal(ControllerRequest request, MetadataImage image) {
     return image.backups().isClosed() && WAITING.contains(request.getClass())
         ? refuse(

@@ -35,12 +35,15 @@ public record NewPartitions(
   static final int ANY_BROKER = -1;
 
   /**
-   * When a broker fails, one batch changes all of its partitions, and that batch must not be too
-   * large.
+   * The cluster-wide limit on partitions. It bounds the single metadata batch that changes all
+   * partitions of a failed broker.
    */
   public static final int MAX_PARTITIONS_IN_ALL = 10_000;
 
-  /** Null when a topic with {@code present} partitions may have {@code total}. */
+  /**
+   * Returns a rejection, or null if the topic may grow from {@code present} to {@code total}
+   * partitions.
+   */
   public static Failed refuseCount(String topic, int present, int total, MetadataImage image) {
     if (total <= present || total > MAX_PARTITIONS) {
       return refuse(
@@ -64,7 +67,10 @@ public record NewPartitions(
     return null;
   }
 
-  /** Internal topics do not count, so that the limit does not depend on when they are created. */
+  /**
+   * Counts the partitions to which the cluster-wide limit applies. Internal topics are excluded, so
+   * that the limit does not depend on when they are created.
+   */
   public static int ofApplications(MetadataImage image) {
     return image.topicsById().values().stream()
         .filter(topic -> !TopicName.isInternal(topic.name()))
@@ -72,7 +78,7 @@ public record NewPartitions(
         .sum();
   }
 
-  /** Null when the brokers can take these partitions. */
+  /** Returns a rejection, or null if the active brokers can host these partitions. */
   public Failed refusal(MetadataImage image) {
     Map<Integer, RegisteredBroker> brokers = new TreeMap<>();
     image.activeBrokers().forEach(broker -> brokers.put(broker.id(), broker));
@@ -132,7 +138,11 @@ public record NewPartitions(
     }
   }
 
-  /** Keeps the number of racks, and the preferred leader where it can. */
+  /**
+   * Substitutes the required broker for one of the replicas, if it is missing and can take a
+   * replica. It replaces a replica in its own rack, which preserves the spread over racks, or else
+   * the last replica.
+   */
   private List<Integer> including(int required, List<Integer> replicas, MetadataImage image) {
     RegisteredBroker broker = image.brokers().get(required);
     if (broker == null
@@ -158,7 +168,10 @@ public record NewPartitions(
     return placement.place(count, replicationFactor, start, shift);
   }
 
-  /** Leaves out full disks, as long as enough other brokers run. */
+  /**
+   * Returns the brokers on which replicas may be placed. Brokers with full disks are excluded as
+   * long as enough others are running.
+   */
   private List<RegisteredBroker> candidates(MetadataImage image) {
     List<RegisteredBroker> withRoom =
         image.activeBrokers().stream()

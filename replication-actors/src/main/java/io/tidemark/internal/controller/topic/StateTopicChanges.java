@@ -43,7 +43,7 @@ public final class StateTopicChanges {
           TopicConfig.RETENTION_TIME, "unlimited",
           TopicConfig.MAX_MESSAGE_BYTES, "1052672",
           TopicConfig.TIMESTAMP_TYPE, "CreateTime",
-          // The leader's own clock may be wrong.
+          // Do not validate timestamps against the leader's clock, which may be wrong.
           TopicConfig.TIMESTAMP_AFTER_MAX, "unlimited",
           TopicConfig.TIMESTAMP_BEFORE_MAX, "unlimited");
 
@@ -93,7 +93,8 @@ public final class StateTopicChanges {
     CreateTopic asked = request.topic();
     Map<String, String> defaults = new TreeMap<>(asked.configs());
     defaults.putAll(DEFAULTS);
-    // Each node runs the journal as soon as its topic exists.
+    // A state machine topic needs replicas on the requesting node, which may be the only one that
+    // runs the type. The journal runs on every node as soon as its topic exists.
     int required =
         TopicName.isOfMachines(asked.name()) ? request.host().brokerId() : NewPartitions.ANY_BROKER;
     return TopicCreation.create(
@@ -146,7 +147,7 @@ public final class StateTopicChanges {
     return DONE;
   }
 
-  /** Null if the topic can be removed. */
+  /** Returns why the state machine type's topic cannot be removed, or null if it can. */
   private static String obstacle(String topic, MetadataImage image) {
     if (topic.equals(TopicName.LOCKS)) {
       return "a caller may still hold a lock. 'tidemark release-lock' frees one";

@@ -21,7 +21,10 @@ import java.util.stream.IntStream;
  * state. Only a few harmless settings may be changed (M4).
  */
 public final class StateTopicGuard {
-  /** These decide only when compaction runs, or make writes safer. */
+  /**
+   * The settings that operators may change. They only affect when compaction runs, or make writes
+   * safer.
+   */
   private static final Set<String> TUNABLE =
       Set.of(
           TopicConfig.MIN_INSYNC_REPLICAS,
@@ -30,7 +33,10 @@ public final class StateTopicGuard {
 
   private StateTopicGuard() {}
 
-  /** Null if the request may be decided. */
+  /**
+   * Returns a rejection if the request would damage a state machine or journal topic, and otherwise
+   * null.
+   */
   public static ControllerResponse refusal(ControllerRequest request, MetadataImage image) {
     if (request instanceof CreateTopic topicRequest && TopicName.hasStandbys(topicRequest.name())) {
       return refused(
@@ -65,7 +71,8 @@ public final class StateTopicGuard {
     String topic = request.topic();
     Set<String> allowed = new TreeSet<>(TUNABLE);
     if (!TopicName.isOfMachines(topic)) {
-      // The application's code declares no retention for the journal.
+      // A state machine type's minimum compaction lag comes from the retention that its code
+      // declares. The journal has no such declaration, so operators may set the lag.
       allowed.add(TopicConfig.MIN_COMPACTION_LAG);
     }
     if (!allowed.containsAll(request.set().keySet()) || !allowed.containsAll(request.reset())) {

@@ -112,8 +112,9 @@ public final class TopicChanges {
     }
     if (topic.withConfigs(configs).config().minInsyncReplicas()
         != topic.config().minInsyncReplicas()) {
-      // The ELR is complete only if leader and controller use the same minimum. So the ELR is
-      // computed again, and a new partition epoch rejects proposals of a leader with the old one.
+      // Eligible leader replicas have all committed records only if leader and controller use the
+      // same minimum ISR size. Recompute them, and raise the partition epoch to reject ISR
+      // proposals that are based on the old minimum.
       for (PartitionId partition : changes.image().partitionsOf(topic.name())) {
         changes.reelect(
             partition,

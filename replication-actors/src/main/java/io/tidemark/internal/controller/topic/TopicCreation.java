@@ -73,7 +73,10 @@ public final class TopicCreation {
         resolved -> create(resolved, defaults, NewPartitions.ANY_BROKER, changes));
   }
 
-  /** Chooses the initial number of replicas if the request leaves it open, and then goes on. */
+  /**
+   * Chooses the initial replication factor if the request leaves it open, and passes the request to
+   * {@code next}.
+   */
   private static ControllerResponse withReplicationFactor(
       CreateTopic request,
       int expectedBrokers,
@@ -136,7 +139,8 @@ public final class TopicCreation {
       return refuse(ErrorCode.TOPIC_ALREADY_EXISTS, "topic '%s' already exists", name);
     }
     if (image.deletedTopics().contains(request.topicId())) {
-      // A late retry. Brokers may still have logs with this ID.
+      // A delayed retry must not recreate a deleted topic, because brokers may still have old logs
+      // with this topic ID.
       return refuse(ErrorCode.INVALID_REQUEST, "topic '%s' was created, and deleted since", name);
     }
     Failed refusal = NewPartitions.refuseCount(name, 0, request.partitions(), image);

@@ -51,7 +51,10 @@ public final class CoordinatorRuntimeActor
   /** See {@link CoordinatorRuntime#asked}. */
   public record Asked(Request<?> request, Consumer<Response> answer) implements Command {}
 
-  /** Requests wait in a queue of their own; {@code next} returns null after the last one. */
+  /**
+   * Tells the actor to take requests from a queue outside its mailbox; {@code next} returns null
+   * when that queue is empty.
+   */
   record Drain(Supplier<Asked> next) implements Command, DeadLetterSuppression {}
 
   /** See {@link CoordinatorCore#prepareStop}. */
@@ -96,7 +99,7 @@ public final class CoordinatorRuntimeActor
 
   private final ActorRef<ReplicaMessage.Reply> replies;
 
-  /** Survives a restart of the actor, because it is not sent again. */
+  /** The latest metadata. It is kept across restarts of the actor, because nobody resends it. */
   private final AtomicReference<MetadataImage> image;
 
   /** The delay of the scheduled tick; 0 for none. */
@@ -113,7 +116,8 @@ public final class CoordinatorRuntimeActor
     this.deadline = new PreciseTimer<>(context.getSelf(), new Deadline());
     this.setup = setup;
     this.image = image;
-    // Answers from before a restart must not match a new request.
+    // Derive the first request ID from the clock, so that a response from before a restart cannot
+    // match a new request.
     this.core = setup.core().apply(System.nanoTime() - ORIGIN);
 
     this.replies =

@@ -20,11 +20,12 @@ public final class StandbyInbox {
   private static final long MAX_BYTES = 32 << 20;
 
   /**
-   * Accepted even when memory is full, because the requests that would free it must get through.
+   * Below this queue size, requests are accepted even if the node's memory budget is exhausted, so
+   * that requests that would free memory can get through.
    */
   private static final long MIN_BYTES = 1 << 20;
 
-  /** What a request counts besides its calls. */
+  /** The fixed overhead that is charged for each request in addition to its payload. */
   private static final int REQUEST_BYTES = 1_024;
 
   private record Waiting(SessionRequest request, Consumer<Response> answer, long since) {}
@@ -42,7 +43,8 @@ public final class StandbyInbox {
       Consumer<Response> answer,
       ActorRef<CoordinatorRuntimeActor.Command> actor) {
     long held = memory.bytes();
-    // Watches leave half of the room to calls.
+    // For a watch request, count the queued bytes twice, so that watches cannot fill more than half
+    // of the queue and crowd out other requests.
     long more = bytesOf(request) + (request.kind() == SessionRequest.Kind.WATCH ? held : 0);
     if (held >= MIN_BYTES && (held + more > MAX_BYTES || !memory.hasRoom(more))) {
       String reason =

@@ -40,9 +40,11 @@ final class ClassicGroup {
       new Failed(
           ErrorCode.FENCED_INSTANCE_ID, "another process has joined with this group.instance.id");
 
-  /** The rest of the group. */
+  /** Gives access to the enclosing group, including its members that use other protocols. */
   interface Context {
-    /** Writes the group's record; later answers wait for it. */
+    /**
+     * Queues a write of the group's record. Subsequent responses are delayed until it is committed.
+     */
     void changed();
 
     boolean coordinatorAssigns();
@@ -57,7 +59,7 @@ final class ClassicGroup {
   private final String groupId;
   private final Context context;
 
-  /** The first one is the leader. */
+  /** The members in the order in which they joined. The first is the group leader. */
   private final List<ClassicMember> members = new ArrayList<>();
 
   private GroupState state = GroupState.EMPTY;
@@ -66,7 +68,10 @@ final class ClassicGroup {
   private String protocolType = "";
   private String protocol = "";
 
-  /** Members that have not joined or synced by then are removed. */
+  /**
+   * The deadline of the current rebalance phase. Members that have not joined or synced by then are
+   * removed.
+   */
   private long rebalanceDeadline;
 
   ClassicGroup(String groupId, Context context) {
@@ -82,7 +87,7 @@ final class ClassicGroup {
     return members.stream().mapToInt(it -> it.membership.estimatedBytes()).sum();
   }
 
-  /** Of a member's subscription; 0 for an unknown one. */
+  /** Returns the estimated size of a member's subscription, or 0 if the member is unknown. */
   int bytesOf(String memberId) {
     ClassicMember member = find(memberId);
     return member == null ? 0 : member.membership.estimatedBytes();
@@ -114,7 +119,7 @@ final class ClassicGroup {
         .toList();
   }
 
-  /** The members that remain beside this one when it joins. */
+  /** Returns all members except the one with this member ID or the same static instance ID. */
   List<ClassicMembership> othersThan(String memberId) {
     ClassicMember same = find(memberId);
     return members.stream().filter(it -> it != same).map(it -> it.membership).toList();
@@ -137,7 +142,7 @@ final class ClassicGroup {
     return member.id().equals(memberId) ? null : FENCED;
   }
 
-  /** Null for a member of the current generation. */
+  /** Returns a rejection, or null if the member is known and has the current generation. */
   Failed refuseOutdated(String memberId, int claimedGeneration) {
     Failed unknownMember = rejectUnknownMember(memberId);
     if (unknownMember != null) {
@@ -152,7 +157,10 @@ final class ClassicGroup {
     return null;
   }
 
-  /** Renews a member's session. Returns null unless it must join again. */
+  /**
+   * Renews a member's session. Returns an error if the member is outdated or must rejoin, and
+   * otherwise null.
+   */
   Failed heartbeat(String memberId, int claimedGeneration, long now) {
     Failed refusal = refuseOutdated(memberId, claimedGeneration);
     if (refusal != null) {
@@ -190,7 +198,10 @@ final class ClassicGroup {
     }
   }
 
-  /** True for a restarted static member, and for a member that has only missed its last answer. */
+  /**
+   * Returns whether a join can be answered without a rebalance. That is possible for a restarted
+   * static member, and for a member that has merely missed its last response.
+   */
   private boolean keepsGeneration(ClassicMember member, JoinGroup request) {
     if (request.isNew()) {
       return state == GroupState.STABLE
@@ -260,7 +271,8 @@ final class ClassicGroup {
 
   void sync(SyncGroup request, Consumer<GroupResponse> answer, long now) {
     if (state == GroupState.COMPLETING_REBALANCE && context.coordinatorAssigns()) {
-      // The leader's assignment does not know the member that has just come.
+      // A member of another protocol has just joined. Rebalance again, because the group leader's
+      // assignment does not include that member.
       prepareRebalance(now);
     }
     Failed refusal = heartbeat(request.memberId(), request.generation(), now);
@@ -280,7 +292,7 @@ final class ClassicGroup {
     }
   }
 
-  /** An operator may name a static member by its instance alone. */
+  /** Removes a member. An operator may identify a static member by its instance ID alone. */
   GroupResponse leave(String memberId, long now) {
     Failed unknownMember = rejectUnknownMember(memberId);
     if (unknownMember == UNKNOWN
@@ -329,7 +341,7 @@ final class ClassicGroup {
         generation, protocolType, protocol, state == GroupState.STABLE, byCoordinator, members());
   }
 
-  /** Restores a new object from the log. */
+  /** Initializes this newly created group from its record in the log. */
   void restore(ClassicState record) {
     generation = record.generation();
     byCoordinator = record.byCoordinator();

@@ -21,7 +21,7 @@ final class ClassicGroupAdmission {
 
   private ClassicGroupAdmission() {}
 
-  /** Null when the member fits to the others. */
+  /** Returns a rejection, or null if the member may join the group. */
   static Failed refuse(JoinGroup request, Group group, GroupSettings settings) {
     ClassicMembership joining = request.member();
     String session =
@@ -68,7 +68,7 @@ final class ClassicGroupAdmission {
     return null;
   }
 
-  /** Null when the assignments fit into the group's records. */
+  /** Returns a rejection, or null if the assignments are within the size limits. */
   static Failed refuse(SyncGroup request, GroupSettings settings) {
     var sizes =
         request.assignments().values().stream().mapToInt(ByteBuffer::remaining).summaryStatistics();

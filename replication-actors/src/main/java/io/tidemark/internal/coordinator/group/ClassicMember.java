@@ -25,10 +25,12 @@ final class ClassicMember {
   ClassicMembership membership;
   ByteBuffer assignment;
 
-  /** Whether it has asked for the assignment of its generation. The log does not have this. */
+  /**
+   * Whether the member has sent SyncGroup in the current generation. This is not stored in the log.
+   */
   boolean hasSynced = true;
 
-  /** Its join while the group prepares a rebalance, its sync while it completes one; or null. */
+  /** The callback of the member's unanswered JoinGroup or SyncGroup request, or null. */
   private Consumer<GroupResponse> waiting;
 
   private long deadline;
@@ -43,9 +45,9 @@ final class ClassicMember {
   }
 
   /**
-   * Whether its restarted process can continue without a rebalance. A consumer cannot if it wants
-   * other topics. Nor can it while it revokes partitions, because only its next join would free
-   * them (KIP-429).
+   * Returns whether this static member can keep its assignment after a restart, without a
+   * rebalance. A consumer cannot if its topics have changed, or if it was revoking partitions,
+   * because only its next join would release them (KIP-429).
    */
   boolean passesAssignmentTo(ClassicMembership successor, String protocolType) {
     if (!membership.acceptsAnyAssignor(protocolType)) {
@@ -66,7 +68,10 @@ final class ClassicMember {
     deadline = now + membership.sessionTimeoutMs() * NANOS_PER_MS;
   }
 
-  /** A member sends no heartbeats while it waits. */
+  /**
+   * Returns whether the session has expired. A member that is waiting for a response is exempt,
+   * because it sends no heartbeats meanwhile.
+   */
   boolean isSilent(long now) {
     return !isWaiting() && deadline <= now;
   }
@@ -80,7 +85,10 @@ final class ClassicMember {
     waiting = answer;
   }
 
-  /** Does nothing unless the member waits. */
+  /**
+   * Answers the member's pending JoinGroup or SyncGroup request, if any, and then renews its
+   * session.
+   */
   void answer(GroupResponse response, long now) {
     if (isWaiting()) {
       waiting.accept(response);

@@ -125,7 +125,8 @@ final class ClassicProtocolHandler {
       return;
     }
     if (ofInstance != null) {
-      // The instance has restarted with the other protocol.
+      // The static member has switched from KIP-848 to the classic protocol, so remove its old
+      // membership.
       groups.remove(group, List.of(ofInstance));
     }
     if (isNew) {
@@ -156,7 +157,10 @@ final class ClassicProtocolHandler {
     return refusal == null ? new Done(ErrorCode.NONE) : refusal;
   }
 
-  /** Operators remove members of all kinds with this request. */
+  /**
+   * Removes a member, whichever protocol it uses, because operators send this request for all kinds
+   * of members.
+   */
   GroupResponse remove(RemoveMember request, long now) {
     Group group = groups.find(request.groupId());
     String id = request.memberId();

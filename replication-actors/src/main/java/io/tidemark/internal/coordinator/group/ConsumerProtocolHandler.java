@@ -89,17 +89,20 @@ final class ConsumerProtocolHandler {
       return refusal;
     }
     if (group.classic != null && !joining.instanceId().isEmpty()) {
-      // The instance has restarted with the other protocol.
+      // The static member may have switched from the classic protocol, so remove any old
+      // membership.
       group.classic.leave(ClassicMemberIds.ofInstance(joining.instanceId()), now);
     }
     ConsumerProtocolMember consumer = new ConsumerProtocolMember(joining);
     if (before != null && before.consumer.membership.pattern().equals(joining.pattern())) {
       consumer.matched = before.consumer.matched;
     }
-    // A consumer that joins reads nothing. It keeps its partitions, but in a new epoch.
+    // A consumer that rejoins has stopped reading. It keeps its partitions, but gets a new member
+    // epoch.
     Group.Member member;
     if (same != null && same.consumer.membership.equals(joining)) {
-      // Without a new plan. Otherwise the retries of many slow joins would time out again.
+      // Do not recompute the assignment for a repeated join. When many joins have timed out, that
+      // work would make their retries time out too.
       member = same;
       member.consumer = consumer;
       member.sessionTimeoutMs = request.sessionTimeoutMs();
@@ -164,7 +167,10 @@ final class ConsumerProtocolHandler {
     return refusal == null ? new Done(ErrorCode.NONE) : refusal;
   }
 
-  /** Returns the refusal, or null. */
+  /**
+   * Updates the member's subscription, and starts a new generation if it has changed. Returns a
+   * rejection, or null on success.
+   */
   private Failed subscribe(
       Group group, Group.Member member, ConsumerMembership next, List<String> matched) {
     ConsumerProtocolMember consumer = member.consumer;
@@ -192,7 +198,8 @@ final class ConsumerProtocolHandler {
       groups.changed(group);
       groups.settle(group);
     }
-    // With the previous epoch, the last answer was lost, and is repeated.
+    // A request with the previous epoch means that the last response was lost. Resend that
+    // assignment instead of advancing again.
     if (request.epoch() == consumer.epoch()
         && (revoked || !member.assignment().equals(consumer.assigned()))) {
       consumer.advance(++group.memberEpoch, member.assignment(), now);

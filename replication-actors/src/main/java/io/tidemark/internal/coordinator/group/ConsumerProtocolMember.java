@@ -27,21 +27,27 @@ final class ConsumerProtocolMember {
 
   ConsumerMembership membership;
 
-  /** The topics that match its regular expression. */
+  /** The topics that match the consumer's subscription pattern. */
   List<String> matched = List.of();
 
-  /** The offset of the metadata in which they were found; −1 to find them again. */
+  /** The metadata offset at which the pattern was last matched; −1 if it must be matched again. */
   long matchedAt = -1;
 
   private int epoch;
 
-  /** It still has this epoch if the last answer was lost. */
+  /**
+   * The member epoch before the current one. The consumer still sends it if the last response was
+   * lost.
+   */
   private int previousEpoch;
 
-  /** The assignment of its epoch. */
+  /** The partitions assigned in the current member epoch. */
   private Set<PartitionId> assigned = new HashSet<>();
 
-  /** The epoch in which it got each partition that it reads or still has to revoke (KIP-1251). */
+  /**
+   * For each partition that the consumer reads or has yet to revoke, the member epoch in which it
+   * was assigned (KIP-1251).
+   */
   private final Map<PartitionId, Integer> since = new HashMap<>();
 
   private long revokeBy = Long.MAX_VALUE;
@@ -101,7 +107,10 @@ final class ConsumerProtocolMember {
     return !isAway() && (claimed == epoch || claimed == previousEpoch);
   }
 
-  /** A static member has stopped. Its partitions wait for it until its session ends. */
+  /**
+   * Records that a static member has left temporarily. The group reserves its partitions until its
+   * session expires.
+   */
   void goAway() {
     epoch = ConsumerHeartbeat.LEAVE_STATIC;
     assigned = new HashSet<>();
@@ -113,7 +122,10 @@ final class ConsumerProtocolMember {
     return epoch == ConsumerHeartbeat.LEAVE_STATIC;
   }
 
-  /** Returns whether it has revoked any partition, given those that it still reads. */
+  /**
+   * Forgets the unassigned partitions that the consumer no longer reports as owned, and returns
+   * whether there were any.
+   */
   boolean revoked(Set<PartitionId> owned) {
     return since.keySet().removeIf(it -> !assigned.contains(it) && !owned.contains(it));
   }
@@ -126,7 +138,10 @@ final class ConsumerProtocolMember {
     awaitRevocation(now);
   }
 
-  /** Starts the rebalance timeout when it has partitions to revoke. */
+  /**
+   * Starts the rebalance timeout if the consumer has partitions to revoke, and otherwise cancels
+   * it.
+   */
   void awaitRevocation(long now) {
     revokeBy =
         since.size() == assigned.size()
@@ -138,7 +153,10 @@ final class ConsumerProtocolMember {
     return revokeBy <= now;
   }
 
-  /** An older epoch may commit the partitions that the member has had ever since (KIP-1251). */
+  /**
+   * Returns whether offsets may be committed with this member epoch. An older epoch is accepted for
+   * partitions that the member has owned continuously since that epoch (KIP-1251).
+   */
   boolean mayCommit(int claimed, List<CommittedOffset> offsets) {
     if (isAway() || claimed > epoch) {
       return false;

@@ -56,19 +56,25 @@ final class Group {
     List<String> topics;
     int sessionTimeoutMs;
 
-    /** The partitions that no other member may have. */
+    /** The partitions that this member owns or has yet to revoke. No other member may get them. */
     final Set<PartitionId> held = new HashSet<>();
 
-    /** The partitions that it will have after all moves. */
+    /** The partitions that this member will own when the rebalance is complete. */
     Set<PartitionId> target = Set.of();
 
-    /** The assignment that it was last sent, with {@link #version}; null before the first one. */
+    /**
+     * The assignment that is sent to the member with {@link #version}; null before the first
+     * assignment.
+     */
     private Set<PartitionId> sentAssignment;
 
-    /** Null unless it is a consumer of KIP-848. */
+    /** The member's KIP-848 state; null if it uses another protocol. */
     ConsumerProtocolMember consumer;
 
-    /** Of a proxy: its consumer's assignment in the current generation; null until it is needed. */
+    /**
+     * For a proxy, the classic consumer's assignment in the current generation; null until first
+     * needed.
+     */
     Set<PartitionId> ofGeneration;
 
     long version;
@@ -106,17 +112,23 @@ final class Group {
       return consumer == null && !isProxy();
     }
 
-    /** A proxy has no session of its own. */
+    /**
+     * Returns whether the session or rebalance timeout has elapsed. A proxy never expires, because
+     * the classic group tracks its consumer's session.
+     */
     boolean isExpired(long now) {
       return !isProxy() && (deadline <= now || (consumer != null && consumer.isOverdue(now)));
     }
 
-    /** The partitions that it has and keeps. */
+    /** Returns the partitions that the member holds and does not have to revoke. */
     Set<PartitionId> assignment() {
       return sentAssignment;
     }
 
-    /** Its share of the limit for a group's members. A proxy's consumer is counted instead. */
+    /**
+     * Returns the size that counts towards the group's limit. It is 0 for a proxy, whose classic
+     * consumer is counted instead.
+     */
     int estimatedBytes() {
       if (bytes < 0) {
         bytes =
@@ -142,7 +154,7 @@ final class Group {
   /** Counts the changes of {@link #members} and their topics. */
   int generation;
 
-  /** The highest epoch of a consumer of KIP-848. No epoch is given twice. */
+  /** The highest member epoch assigned to a KIP-848 consumer so far. No epoch is assigned twice. */
   int memberEpoch;
 
   /**
@@ -150,7 +162,10 @@ final class Group {
    */
   long idleSinceMs = -1;
 
-  /** Null unless it has members of Kafka's classic protocol, or had them last. */
+  /**
+   * The state of Kafka's classic protocol; null unless the group's current or most recent members
+   * use it.
+   */
   ClassicGroup classic;
 
   final Map<String, Member> members = new TreeMap<>();
@@ -174,7 +189,8 @@ final class Group {
   }
 
   /**
-   * @param before the member whose place and partitions it takes; or null
+   * @param before the member that the new consumer replaces and whose partitions it inherits, or
+   *     null
    */
   Member addConsumer(ConsumerProtocolMember consumer, int sessionTimeoutMs, Member before) {
     if (before != null) {
@@ -250,7 +266,10 @@ final class Group {
     return classic != null && classic.size() > 0;
   }
 
-  /** Classic members assign by themselves only while they are alone. */
+  /**
+   * Returns whether the coordinator computes the assignments, which it does as soon as any member
+   * does not use the classic protocol.
+   */
   boolean coordinatorAssigns() {
     return !members.values().stream().allMatch(Member::isProxy);
   }
@@ -272,7 +291,9 @@ final class Group {
         : GroupState.COMPLETING_REBALANCE;
   }
 
-  /** As Kafka names it; empty for a group that only stores offsets. */
+  /**
+   * Returns Kafka's protocol type, such as "consumer"; empty for a group that only stores offsets.
+   */
   String protocolType() {
     if (classic != null) {
       return classic.protocolType();
@@ -291,7 +312,10 @@ final class Group {
         : RANGE;
   }
 
-  /** 0 unless it has consumers of KIP-848, or had them last. */
+  /**
+   * Returns the highest member epoch, or 0 unless the group's current or most recent members use
+   * KIP-848.
+   */
   int consumerEpoch() {
     boolean hasConsumers = members.values().stream().anyMatch(it -> it.consumer != null);
     return hasConsumers || (members.isEmpty() && classic == null) ? memberEpoch : 0;
@@ -313,7 +337,7 @@ final class Group {
     return generation > 0 || classic != null;
   }
 
-  /** False for a group that has nothing to show and nothing to store. */
+  /** Returns whether the group has ever had members, or has committed or pending offsets. */
   boolean exists() {
     return hadMembers() || !offsets.isEmpty() || !pending.isEmpty();
   }
@@ -432,7 +456,10 @@ final class Group {
     return all;
   }
 
-  /** The largest size that its committed offsets can reach with these and the pending ones. */
+  /**
+   * Returns an upper bound on the size of the group's offsets once the given and all pending
+   * offsets are committed.
+   */
   int offsetBytesWith(List<CommittedOffset> more) {
     int bytes = GroupRecord.bytesOf(offsets.values());
     for (List<CommittedOffset> later : List.of(more, pending.offsets())) {

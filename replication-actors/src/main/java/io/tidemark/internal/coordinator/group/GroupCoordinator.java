@@ -28,8 +28,8 @@ import java.util.function.Consumer;
 public final class GroupCoordinator
     implements CoordinatorShard<GroupRequest, GroupResponse, GroupRecord> {
   /**
-   * Versions of assignments also increase from one coordinator to the next, because each one starts
-   * above all earlier versions.
+   * A coordinator's assignment versions start at its first log offset shifted left by this many
+   * bits, so that versions keep increasing across failovers.
    */
   private static final int VERSION_BITS = 20;
 

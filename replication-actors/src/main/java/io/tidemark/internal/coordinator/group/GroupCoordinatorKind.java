@@ -80,7 +80,10 @@ public record GroupCoordinatorKind(GroupSettings settings)
     return GroupRecordCodec.decode(bytes);
   }
 
-  /** Groups need the time only to delete offsets. */
+  /**
+   * Ignores the wall-clock time while it is in doubt. Groups need it only for expiry, where a wrong
+   * time could delete committed offsets early.
+   */
   @Override
   public boolean believes(AgreedTime time) {
     return time.isKnown() && !time.isDoubted();

@@ -19,7 +19,9 @@ import java.util.Map;
  * consumers' heartbeats, which would otherwise wait behind a long listing.
  */
 final class GroupListing {
-  /** A page ends after the group with which it reaches so many groups, members and offsets. */
+  /**
+   * A page ends with the group that brings its total of groups, members and offsets to this number.
+   */
   static final int PAGE_ENTRIES = 1_000;
 
   private static final int ENTRY_BYTES = 64;
@@ -61,7 +63,10 @@ final class GroupListing {
         group.consumerEpoch());
   }
 
-  /** The coordinator can read the assignments of classic members only if they are consumers. */
+  /**
+   * Lists the members with their partitions. Classic members that are not consumers are listed
+   * without partitions, because the coordinator cannot parse their assignments.
+   */
   static List<ListedMember> membersOf(Group group, Map<String, TopicIdAndPartitionCount> topics) {
     List<ListedMember> all = new ArrayList<>();
     group.members.values().stream()

@@ -45,7 +45,7 @@ import java.util.stream.Collectors;
  * enclosing {@code Coordinator} delays responses until the change is committed.
  */
 final class GroupRegistry {
-  /** A group without members and offsets is shown for so long, as in Kafka. */
+  /** How long a group without members and offsets is kept, as in Kafka. */
   private static final long EMPTY_RETENTION_MS = 600_000;
 
   private static final int GROUP_BYTES = 1 << 10;
@@ -68,7 +68,7 @@ final class GroupRegistry {
    */
   boolean expires = true;
 
-  /** All versions that this coordinator assigns are higher. */
+  /** All assignment versions that this coordinator issues are above this value. */
   private long versionsFrom;
 
   /**
@@ -250,7 +250,8 @@ final class GroupRegistry {
   private static GroupResponse assigned(
       ErrorCode error, Group group, Group.Member member, Heartbeat heartbeat) {
     long knownVersion = heartbeat.version();
-    // After a failover, the log may have a partition's new member without the marker before it.
+    // Withhold the assignment while a transaction may still change its start offsets. After a
+    // failover, the log may contain a partition's new owner but not yet the transaction's outcome.
     if (knownVersion != member.version && group.startIsPending(member, heartbeat.held())) {
       return new Failed(
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -270,8 +271,8 @@ final class GroupRegistry {
   }
 
   /**
-   * Creates the group if a member of this size may join and get its partitions from the
-   * coordinator. Returns null then, and otherwise the refusal.
+   * Checks whether a new member may join and have the coordinator assign its partitions, and
+   * registers the group if necessary. Returns a rejection, or null on success.
    */
   Failed admit(Group group, String memberId, int bytes, List<String> wanted) {
     if (memberId.startsWith(Group.Member.PROXY)) {
@@ -288,7 +289,11 @@ final class GroupRegistry {
     return refusal != null ? refusal : keep(group);
   }
 
-  /** Null when a member may grow from one size in bytes to another, and also read these topics. */
+  /**
+   * Checks the group's size and partition limits for a member whose subscription changes from
+   * {@code before} to {@code after} bytes, and reserves the heap. Returns a rejection, or null on
+   * success.
+   */
   Failed refuseSize(Group group, int before, int after, List<String> wanted) {
     Failed refusal =
         settings.refuseSize("subscription", after, (long) group.membershipBytes() - before + after);
@@ -377,8 +382,8 @@ final class GroupRegistry {
   }
 
   /**
-   * Creates the group if the offsets may join a transaction. Returns null then, and otherwise the
-   * refusal.
+   * Checks whether the offsets may be added to a transaction, and registers the group if necessary.
+   * Returns a rejection, or null on success.
    */
   Failed admitInTransaction(CommitOffsets commit) {
     String fault = GroupRequestRules.faultOf(commit);
@@ -403,7 +408,10 @@ final class GroupRegistry {
     return refusal == null ? keep(group) : refusal;
   }
 
-  /** Returns whether the offsets fit, if necessary in place of those of deleted topics. */
+  /**
+   * Returns whether the offsets fit within the group's limit, after dropping the offsets of deleted
+   * topics if necessary.
+   */
   private boolean makeRoom(Group group, List<CommittedOffset> offsets) {
     if (group.offsetBytesWith(offsets) <= settings.maxOffsetBytes()) {
       return true;
@@ -419,7 +427,10 @@ final class GroupRegistry {
     return group.offsetBytesWith(offsets) <= settings.maxOffsetBytes();
   }
 
-  /** A new, empty group for an unknown ID; see {@link #keep}. */
+  /**
+   * Returns the group. For an unknown ID, returns a new empty group, which is not registered until
+   * {@link #keep} is called.
+   */
   Group find(String id) {
     return groups.getOrDefault(id, new Group(id));
   }
@@ -435,7 +446,8 @@ final class GroupRegistry {
 
   void delete(Group group) {
     groups.remove(group.id);
-    // A later group of this name needs a record of its own, after the deletion.
+    // If the group is recreated, it must queue a new record. A record that is already queued
+    // precedes the deletion, which would erase it on replay.
     queued.remove(group.id);
     deleted(group);
   }
@@ -458,8 +470,9 @@ final class GroupRegistry {
   }
 
   /**
-   * Creates the record with the offsets at the time of the write, because the group's whole state
-   * may be written before it.
+   * Creates the record from the group's current offsets rather than the request's. A rewrite of the
+   * group's state may precede this record in the log, and must not be overwritten with older
+   * offsets.
    */
   private OffsetsCommitted committed(Group group, List<CommittedOffset> offsets) {
     return new OffsetsCommitted(
@@ -547,7 +560,7 @@ final class GroupRegistry {
         group.offsets.isEmpty()
             ? Math.min(EMPTY_RETENTION_MS, settings.offsetsRetentionMs())
             : settings.offsetsRetentionMs();
-    // Waiting records of the group would otherwise be read after its deletion.
+    // Do not expire a group that has a queued record, which could recreate the group on replay.
     boolean expired =
         expires && timeMs - group.idleSinceMs >= retentionMs && !queued.contains(group.id);
     if (expired) {
@@ -593,8 +606,8 @@ final class GroupRegistry {
   }
 
   /**
-   * All records for a group's current state; none for a group without any, which is thereby
-   * forgotten.
+   * Returns the records that rebuild a group's current state. A group that has no state is removed
+   * instead.
    */
   List<GroupRecord> wholeState(String groupId) {
     Group group = groups.get(groupId);

@@ -37,17 +37,26 @@ public record GroupSettings(
   public static final GroupSettings DEFAULT =
       new GroupSettings(10_000, 1_000, 256 << 10, CoordinatorSettings.DEFAULT, SEVEN_DAYS_MS);
 
-  /** One record contains all committed offsets of a group, and another one all pending ones. */
+  /**
+   * Returns the size limit for a group's committed offsets, and separately for its pending offsets,
+   * because each set must fit into one record.
+   */
   int maxOffsetBytes() {
     return log.maxRecordBytes();
   }
 
-  /** One member, and so one record, may get all partitions that the coordinator assigns. */
+  /**
+   * Returns how many partitions the coordinator can assign in one group. A single member may get
+   * all of them, and must still fit into one record.
+   */
   int maxPartitions() {
     return log.maxRecordBytes() / GroupRecord.Member.PARTITION_BYTES;
   }
 
-  /** Null when so many bytes are allowed for one member, and for all members of its group. */
+  /**
+   * Returns a rejection if the member's size or the group's total size exceeds its limit, and
+   * otherwise null.
+   */
   GroupResponse.Failed refuseSize(String what, int ofMember, long ofGroup) {
     return ofMember <= maxMemberBytes && ofGroup <= MAX_GROUP_BYTES
         ? null
@@ -57,7 +66,9 @@ public record GroupSettings(
                 .formatted(what, ofMember, maxMemberBytes, ofGroup, MAX_GROUP_BYTES));
   }
 
-  /** These limits, or lower ones for a transport with small frames. */
+  /**
+   * Returns these settings with the size limits lowered, if necessary, to fit the given batch size.
+   */
   GroupSettings within(int maxBatchBytes) {
     return new GroupSettings(
         maxGroups,

@@ -53,7 +53,10 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
     return group.members.get(proxyId(consumer.member()));
   }
 
-  /** Creates the proxies when the first other member has come, and removes them after the last. */
+  /**
+   * Creates the proxies when the first member of another protocol joins, and removes them when the
+   * last one leaves.
+   */
   void membersChanged() {
     if (!group.coordinatorAssigns()) {
       proxies().forEach(group::remove);
@@ -64,7 +67,10 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
     }
   }
 
-  /** Gives exactly the current consumers a proxy, and returns whether that changes the plan. */
+  /**
+   * Adds, updates and removes proxies to match the classic consumers. Returns whether the target
+   * assignment must be recomputed.
+   */
   boolean updateProxies() {
     Set<Group.Member> gone = new HashSet<>(proxies());
     boolean changed = false;
@@ -81,7 +87,10 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
     return changed || !gone.isEmpty();
   }
 
-  /** The group's record has the topics only once, in the consumers' subscriptions. */
+  /**
+   * Restores the proxies' topics from their consumers' subscriptions, because the group's record
+   * does not store them twice.
+   */
   void restoreTopics() {
     forEachWithProxy(it -> proxyOf(it).topics = subscription(it.member()).topics());
   }
@@ -90,7 +99,10 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
     consumers().stream().filter(it -> proxyOf(it) != null).forEach(action);
   }
 
-  /** All consumers have joined. Releases the partitions that must move and are no longer read. */
+  /**
+   * Releases the partitions that must move and that their consumers no longer own. Call this only
+   * when all classic consumers have rejoined.
+   */
   void release() {
     for (ClassicMembership.Assigned consumer : consumers()) {
       Group.Member proxy = proxyOf(consumer);

@@ -17,9 +17,10 @@ final class OffsetCommitFencing {
   private OffsetCommitFencing() {}
 
   /**
-   * Null when this member, in this generation, may commit.
+   * Returns a rejection, or null if the member may commit these offsets.
    *
-   * @param versionsFrom all versions that this coordinator has assigned are higher
+   * @param versionsFrom all assignment versions that this coordinator has issued are above this
+   *     value
    */
   static Failed refuse(
       Group group, CommitOffsets commit, boolean inTransaction, long versionsFrom) {
@@ -37,14 +38,16 @@ final class OffsetCommitFencing {
         || (inTransaction && commit.version() <= member.joined)) {
       return unknown(group.id, commit.memberId());
     }
-    // A rebalance that leaves the member its partitions does not abort its transaction.
+    // In a transaction, check ownership but not the generation, so that a rebalance does not abort
+    // the transactions of members that keep their partitions.
     return inTransaction
         ? rejectUnassigned(group, member, commit)
         : refuseOutdated(group, member, commit, versionsFrom);
   }
 
   private static Failed refuseAsKafka(Group group, CommitOffsets commit, boolean inTransaction) {
-    // Without a generation, the client chooses its partitions itself, whatever IDs it has.
+    // A commit without a generation comes from a client that assigns its partitions manually, even
+    // if it carries a member or instance ID.
     boolean isAnonymous = commit.memberId().isEmpty() && commit.instanceId().isEmpty();
     if (commit.generation() < 0 && (!group.hasMembers() || (inTransaction && isAnonymous))) {
       return null;

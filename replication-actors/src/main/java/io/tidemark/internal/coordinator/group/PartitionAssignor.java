@@ -28,7 +28,10 @@ import java.util.UUID;
  * assignor.
  */
 final class PartitionAssignor {
-  /** The members that subscribe to a topic, as indexes of {@link #ids}. Topics share equal ones. */
+  /**
+   * The members that subscribe to a topic, as indexes of {@link #ids}. Topics with the same
+   * subscribers share one instance.
+   */
   private final class Subscribers {
     private final BitSet members;
     private int least;
@@ -65,7 +68,7 @@ final class PartitionAssignor {
   /**
    * Topics with equal keys are assigned together.
    *
-   * @param topic null when the topic may be together with others
+   * @param topic the topic's name if it is assigned on its own, and otherwise null
    */
   private record Key(Subscribers members, int partitions, String topic) {}
 
@@ -81,7 +84,8 @@ final class PartitionAssignor {
     ids = subscriptions.keySet().stream().sorted().toList();
     load = new int[ids.size()];
     Map<List<String>, BitSet> bySubscription = new HashMap<>();
-    // Most members share one list, whose hash would cost more than the rest of the plan.
+    // Handle each run of members with equal subscriptions at once. Hashing the topic list for every
+    // member would cost more than the rest of the assignment.
     for (int from = 0, to = 0; from < ids.size(); from = to) {
       List<String> names = subscriptions.get(ids.get(from));
       while (to < ids.size() && names.equals(subscriptions.get(ids.get(to)))) {
@@ -156,7 +160,10 @@ final class PartitionAssignor {
     return assignment;
   }
 
-  /** Terminates, because each move reduces the sum of the squared loads. */
+  /**
+   * Moves units to less loaded members, and returns whether any moved. Repeating this terminates,
+   * because each move reduces the sum of the squared loads.
+   */
   private boolean balanceLoads() {
     boolean moved = false;
     for (Unit unit : units) {

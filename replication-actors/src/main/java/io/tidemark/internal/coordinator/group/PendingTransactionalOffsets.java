@@ -20,7 +20,9 @@ import java.util.stream.Collectors;
  * sent offsets to this group wins, regardless of which commits first.
  */
 final class PendingTransactionalOffsets {
-  /** By producer ID, with the latest commit last. */
+  /**
+   * The pending offsets by producer ID. The producer that sent offsets most recently comes last.
+   */
   private final Map<Long, Pending> byProducer = new LinkedHashMap<>();
 
   /** Offsets that transactions have committed since the last record. */
@@ -73,12 +75,12 @@ final class PendingTransactionalOffsets {
     byProducer.put(more.producerId(), more.with(all));
   }
 
-  /** A commit outside of transactions has replaced these offsets. */
+  /** Drops the pending offsets that a later non-transactional commit has superseded. */
   void replaced(List<CommittedOffset> later) {
     byProducer.replaceAll((id, each) -> without(each, later));
   }
 
-  /** Ends a producer's transaction, and returns the offsets that count now. */
+  /** Ends a producer's transaction, and returns the offsets that it commits; none if it aborts. */
   List<CommittedOffset> end(long producerId, boolean commit) {
     List<CommittedOffset> committed = commit ? of(producerId).offsets() : List.of();
     byProducer.entrySet().stream()

@@ -36,7 +36,10 @@ import java.util.function.Consumer;
  */
 final class TransactionalOffsetCommits {
 
-  /** Longer than any transaction may take. */
+  /**
+   * How long offsets may stay pending before a warning is logged. This exceeds the maximum
+   * transaction timeout.
+   */
   private static final long HANGING_NANOS = 20 * 60_000_000_000L;
 
   private static final long CHECK_NANOS = 60_000_000_000L;
@@ -48,7 +51,10 @@ final class TransactionalOffsetCommits {
   private final CoordinatorLog<GroupRecord> log;
   private final Set<String> withPending = new TreeSet<>();
 
-  /** The producer IDs of unanswered questions. A marker removes those of its producer. */
+  /**
+   * The producer ID of each unanswered request to a transaction coordinator, by verification ID. A
+   * marker removes its producer's entries, so that those requests are repeated.
+   */
   private final Map<Long, Long> verifications = new HashMap<>();
 
   private long nextVerificationId;
@@ -130,7 +136,8 @@ final class TransactionalOffsetCommits {
     List<Group> concerned =
         waiting().stream().filter(it -> it.pending.of(marker.producerId()) != null).toList();
     if (concerned.isEmpty()) {
-      // The write fails if another coordinator leads, which may have offsets of this transaction.
+      // Write a no-op record before acknowledging the marker. The write fails if this coordinator
+      // has been replaced, and its successor may hold offsets that need the marker.
       log.append(() -> new GroupRecord.CoordinatorStarted(epoch));
     }
     for (Group group : concerned) {
@@ -170,7 +177,10 @@ final class TransactionalOffsetCommits {
     return new GroupResponse.ProducersDescribed(ErrorCode.NONE, List.copyOf(open.values()));
   }
 
-  /** Reports offsets whose marker must have been lost. */
+  /**
+   * Warns about offsets that have been pending for so long that their transaction's marker must
+   * have been lost.
+   */
   void timePassed(long now) {
     if (now < checkAt) {
       return;

@@ -38,7 +38,10 @@ public final class TransactionCoordinator
     implements CoordinatorShard<TransactionRequest, TransactionResponse, TransactionRecord> {
   private static final long MAX_WAIT_NANOS = 500_000_000;
 
-  /** So long after a fencing, a write that was under way may still open a transaction. */
+  /**
+   * For this long after a node is fenced, a write that was already in flight may still open a
+   * transaction, which is then aborted too.
+   */
   private static final long LATE_WRITE_NANOS = 2_000_000_000;
 
   private record PendingRequest(
@@ -58,7 +61,7 @@ public final class TransactionCoordinator
   private TopicRestoreState restore = TopicRestoreState.NONE;
   private long now;
 
-  /** In ms since the epoch, as of the last tick; −1 before the first one. */
+  /** The wall-clock time at the last tick, in ms since 1970; −1 while it is unknown. */
   private long wallClockMs = -1;
 
   private TransactionCoordinator(

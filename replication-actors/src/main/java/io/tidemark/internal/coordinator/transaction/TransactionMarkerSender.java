@@ -47,8 +47,8 @@ final class TransactionMarkerSender {
   }
 
   /**
-   * Only existing partitions join a transaction. So one that is unknown later was deleted, and
-   * needs no marker.
+   * Returns whether the partition exists. Only existing partitions can join a transaction, so one
+   * that is unknown later has been deleted and needs no marker.
    */
   boolean exists(PartitionId id) {
     if (newerTopics != null) {
@@ -61,7 +61,8 @@ final class TransactionMarkerSender {
 
   void send(TransactionMetadata decided) {
     if (decided.partitions.isEmpty()) {
-      // Later, so that waiting requests do not change the state before the decision is answered.
+      // No markers are needed, but complete the transaction only at the next tick. Otherwise
+      // waiting requests could change its state before the commit or abort is answered.
       retries.add(() -> written.accept(decided));
       return;
     }

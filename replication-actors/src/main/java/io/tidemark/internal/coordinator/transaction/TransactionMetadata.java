@@ -20,23 +20,31 @@ import java.util.function.LongSupplier;
  * transaction.
  */
 final class TransactionMetadata {
-  /** The last epoch that a client gets. The next one is left for its markers. */
+  /**
+   * The highest producer epoch that a client gets. The one above it is reserved for the markers of
+   * its transaction.
+   */
   static final short MAX_EPOCH = Short.MAX_VALUE - 1;
 
   final String id;
   Owner owner;
   Identity current = Identity.NONE;
 
-  /** The identity before the last decision, with which its owner may repeat a request. */
+  /** The producer ID and epoch before the last epoch bump, which identify the owner's retries. */
   Identity last = Identity.NONE;
 
-  /** The identity in the markers of the last decision. */
+  /** The producer ID and epoch in the markers of the last commit or abort. */
   Identity marker = Identity.NONE;
 
-  /** Whether that decision kept the epoch. */
+  /**
+   * Whether the last commit or abort kept the producer epoch, as for clients from before KIP-890.
+   */
   boolean legacy;
 
-  /** Counts the transactions. It tells those apart that share an epoch. */
+  /**
+   * The sequence number of the latest transaction, which distinguishes transactions that share a
+   * producer epoch.
+   */
   long number;
 
   private TransactionState state = TransactionState.EMPTY;
@@ -49,7 +57,10 @@ final class TransactionMetadata {
 
   long updatedMs;
 
-  /** Whether the current identity is from a backup. Its producer may have later epochs. */
+  /**
+   * Whether the current producer ID and epoch were restored from a backup. The producer may have
+   * reached higher epochs since, so the next epoch bump needs a new producer ID.
+   */
   boolean predatesRestore;
 
   /**
@@ -121,7 +132,10 @@ final class TransactionMetadata {
     return last.producerId() >= 0 && last.equals(Identity.of(producer));
   }
 
-  /** Gives up the open transaction, or else one that begins before this time. */
+  /**
+   * Marks the open transaction for abort. If none is open, this applies to one that begins before
+   * the given time.
+   */
   void abandon(long until) {
     abandoned = current;
     abandonedUntil = state == TransactionState.ONGOING ? Long.MAX_VALUE : until;

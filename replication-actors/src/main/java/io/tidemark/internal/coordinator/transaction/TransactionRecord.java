@@ -35,7 +35,10 @@ public sealed interface TransactionRecord extends CoordinatorRecord {
     return 1_024;
   }
 
-  /** Changes nothing. Its commit shows that the coordinator of this epoch still leads. */
+  /**
+   * A record that changes no state. Committing it proves that the coordinator has not been
+   * replaced.
+   */
   record Confirmed(int epoch) implements TransactionRecord {}
 
   /** The whole state of an id; {@code TransactionMetadata} explains the fields. */
@@ -75,10 +78,10 @@ public sealed interface TransactionRecord extends CoordinatorRecord {
   }
 
   /**
-   * The producer that took the id last.
+   * The producer that most recently took over the transactional ID.
    *
-   * @param sinceMs ms since the epoch
-   * @param timeoutMs how long its transactions may be open
+   * @param sinceMs when it took over, in ms since 1970
+   * @param timeoutMs how long its transactions may stay open
    */
   record Owner(UUID instance, String name, long sinceMs, int timeoutMs) {}
 }

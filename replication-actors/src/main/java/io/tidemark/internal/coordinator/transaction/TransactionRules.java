@@ -213,7 +213,10 @@ final class TransactionRules {
         : transaction.fenced(end.producer());
   }
 
-  /** Decides the transaction. The new epoch fences its late writes. */
+  /**
+   * Records the decision to commit or abort, and sends the markers. Unless {@code legacy} is set,
+   * it also bumps the producer epoch to fence the transaction's delayed writes.
+   */
   void prepare(TransactionMetadata transaction, boolean commit, boolean legacy, long nowMs) {
     transaction.become(commit ? TransactionState.PREPARE_COMMIT : TransactionState.PREPARE_ABORT);
     transaction.legacy = legacy;

@@ -58,7 +58,10 @@ final class TransactionStore {
         + PARTITION_BYTES * busy.values().stream().mapToLong(it -> it.partitions.size()).sum();
   }
 
-  /** Null, or why there is no memory for another id. */
+  /**
+   * Reserves heap for a new transactional ID. Returns null on success, or the reason for the
+   * rejection.
+   */
   String reserveId() {
     return log.reserve(ID_BYTES);
   }

@@ -32,9 +32,10 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   /**
    * All members of a group.
    *
-   * @param members those that get their partitions from the coordinator
-   * @param memberEpoch the highest epoch that a consumer of KIP-848 has had
-   * @param classic one element if the group has members of the classic protocol, or had them last
+   * @param members the members whose partitions the coordinator assigns
+   * @param memberEpoch the highest member epoch assigned to a KIP-848 consumer so far
+   * @param classic one element if the group's current or most recent members use the classic
+   *     protocol, and otherwise empty
    */
   record GroupChanged(
       int epoch,
@@ -147,12 +148,12 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   }
 
   /**
-   * A part of a change of a group that is too large for one record. The change counts with its last
-   * part.
+   * One part of a membership change in a group that is too large for one record. The change takes
+   * effect only when its last part has been read.
    *
-   * @param index of this part, from 0
-   * @param whole whether the parts have all members, and not only the new and changed ones
-   * @param group the group with some of its members
+   * @param index the position of this part, from 0
+   * @param whole whether the parts contain all members, rather than only the new and changed ones
+   * @param group the group with only this part's members
    */
   record MembersChanged(
       int epoch,
@@ -191,8 +192,8 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   /**
    * All offsets of a group that wait for their transactions.
    *
-   * @param committed offsets that transactions have committed since the last such record; no crash
-   *     can separate the two lists
+   * @param committed offsets that transactions have committed since the last such record. They are
+   *     in the same record, so that a crash cannot leave an offset neither pending nor committed
    */
   record OffsetsPending(
       int epoch, String groupId, List<Pending> pending, List<CommittedOffset> committed)
@@ -209,8 +210,9 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   /**
    * The offsets of one open transaction.
    *
-   * @param coordinatorEpoch of the transaction coordinator that has added the groups' partition
-   * @param transaction its number at that coordinator
+   * @param coordinatorEpoch the epoch of the transaction coordinator that added the partition
+   *     storing this group to the transaction
+   * @param transaction the transaction's sequence number within its transactional ID
    */
   record Pending(
       long producerId,

@@ -39,10 +39,11 @@ public final class MemberRecordReader {
   private final List<MembersChanged> parts = new ArrayList<>();
 
   /**
-   * Takes each record of the log.
+   * Processes the next record of the log.
    *
-   * @return the group if this record completes a list of all its members. Changes of single members
-   *     show only in {@link #largeGroups}, because restoring a group for each would take long
+   * @return the group if this record completes a full list of its members. Incremental changes
+   *     appear only in {@link #largeGroups}, because rebuilding the group after each one would be
+   *     slow
    */
   public Optional<GroupChanged> read(GroupRecord record) {
     if (record instanceof MembersChanged part) {

@@ -41,13 +41,17 @@ public final class MemberRecordWriter {
   }
 
   /**
-   * @param partBytes the size of the members in one record; a larger member is alone
+   * @param partBytes the maximum total size of the members in one record; a larger member gets a
+   *     record of its own
    */
   public MemberRecordWriter(int partBytes) {
     this.partBytes = partBytes;
   }
 
-  /** The next records of the group must not depend on earlier ones. */
+  /**
+   * Makes the group's next write contain all members, so that it does not depend on earlier
+   * records.
+   */
   public void forget(String groupId) {
     written.remove(groupId);
   }
@@ -78,12 +82,18 @@ public final class MemberRecordWriter {
     return records;
   }
 
-  /** A restarted static member keeps its place. */
+  /**
+   * Returns a key that survives a static member's restart, so that the member keeps its position in
+   * the list.
+   */
   static String keyOf(Assigned classic) {
     return ClassicMemberIds.lasting(classic.member().id());
   }
 
-  /** The order of classic members decides who leads, and the reader adds new ones at the end. */
+  /**
+   * Returns whether an incremental change can reproduce the order of the classic members, which
+   * determines the group leader. The reader can add new members only at the end.
+   */
   private static boolean keepsOrder(GroupChanged before, GroupChanged after) {
     List<String> wanted = after.classicMembers().stream().map(MemberRecordWriter::keyOf).toList();
     List<String> kept =
